@@ -9,6 +9,7 @@ mod config;
 mod containers;
 mod exit;
 mod health;
+mod hunt;
 mod jepsen;
 mod output;
 mod process;
@@ -97,7 +98,7 @@ fn program() -> ExitCode {
             if told_json
                 && args::words()
                     .nth(1)
-                    .is_some_and(|arg| arg == "run" || arg == "test")
+                    .is_some_and(|arg| ["run", "hunt", "test"].contains(&arg.as_str()))
             {
                 let failure = Failure::usage("invalid arguments");
                 output::ui::last_words(&failure, |line| {
@@ -118,6 +119,7 @@ fn program() -> ExitCode {
         Command::Demo(args) => commands::demo::demo(args, &terminal),
         Command::Case(args) => commands::case::case(args, &terminal),
         Command::Run(args) => commands::run::run(args, &terminal),
+        Command::Hunt(args) => commands::hunt::hunt(args, &terminal),
         Command::Test(args) => commands::test::test(args, &terminal),
         Command::Check(args) => commands::check::check(args, &terminal),
         Command::Explain(args) => commands::explain::explain(args, &terminal),

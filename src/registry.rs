@@ -77,6 +77,7 @@ struct ErasedProduct {
     default_options: Mapping,
     descriptions: &'static [(&'static str, &'static str)],
     run_defaults: &'static [(&'static str, &'static str)],
+    safe: &'static str,
     software: Option<&'static Software>,
     error_classes: &'static [ErrorClass],
 }
@@ -148,6 +149,7 @@ impl RegisteredTarget {
                 default_options,
                 descriptions: P::OPTIONS,
                 run_defaults: P::DEFAULTS,
+                safe: P::SAFE,
                 software: P::SOFTWARE,
                 error_classes: P::ERROR_CLASSES,
             }),
@@ -253,6 +255,11 @@ impl RegisteredTarget {
     /// `("run.time", "2m")`.
     pub(crate) fn run_defaults(&self) -> &'static [(&'static str, &'static str)] {
         self.product.as_ref().map_or(&[], |p| p.run_defaults)
+    }
+
+    /// Returns the setups in which the target keeps its promises, as YAML.
+    pub(crate) fn safe(&self) -> &'static str {
+        self.product.as_ref().map_or("", |p| p.safe)
     }
 
     /// Returns the classes of errors that the target's clients record, apart from those that all targets share.

@@ -25,6 +25,7 @@ mod finding;
 pub mod github;
 mod glossary;
 pub mod html;
+pub mod hunt;
 pub mod junit;
 mod lanes;
 mod logs;

@@ -55,6 +55,9 @@ pub(crate) struct CaseArgs {
     /// The process id of the parent; this process ends when the parent does.
     #[arg(long)]
     pub(crate) parent: u32,
+    /// Run nothing; print what is possible on the case's cluster, as JSON.
+    #[arg(long)]
+    pub(crate) survey: bool,
     /// The same flag as for `schism run`.
     #[arg(long, value_enum, default_value_t)]
     pub(crate) progress: super::Progress,

@@ -79,7 +79,7 @@ Examples:
     schism accept 08aa5b27ff97 --max-rate 0.1
     schism accept --review")]
 pub(crate) struct AcceptArgs {
-    /// RUN/1 for one finding, RUN for all findings of a run, or a fingerprint.
+    /// RUN/1 for one finding, RUN for all findings of a run, a fingerprint, or the id of a bug that a hunt found.
     #[arg(default_value = "latest-fail", allow_hyphen_values = true)]
     pub(crate) what: String,
     /// URL of the issue that tracks the finding.

@@ -7,6 +7,7 @@ mod demo;
 mod embedded_flags;
 mod findings;
 mod histories;
+mod hunt;
 mod loudness;
 mod machines;
 mod manual;
@@ -27,6 +28,7 @@ pub(crate) use self::{
     embedded_flags::EmbeddedFlags,
     findings::{AcceptArgs, ReproArgs, ShrinkArgs},
     histories::{CheckArgs, ExportArgs, ExportTo, ImportArgs, KeysAre, NilMeans, ReadingArgs},
+    hunt::HuntArgs,
     loudness::Loudness,
     machines::{DoctorArgs, HealArgs, LabArgs, LabCommand, NodeArgs},
     manual::{ConfigCommand, ExplainArgs, ManArgs, SchemaArgs},
@@ -98,6 +100,8 @@ pub(crate) enum Command {
     Demo(DemoArgs),
     /// Run a workload against a cluster while injecting faults, then check the recorded history.
     Run(Box<RunArgs>),
+    /// Search a system for bugs within a time limit, and report each bug once, with a file that repeats it.
+    Hunt(Box<HuntArgs>),
     /// Test your own node with Maelstrom's command line: the flags and defaults of `maelstrom test`.
     Test(Box<TestArgs>),
     /// Check a recorded history again: a run or a history file.

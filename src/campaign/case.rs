@@ -166,7 +166,8 @@ fn of_entry(
     }
 }
 
-fn checked(case: String, faults: &str, draws: Vec<Draw>, layers: Layers) -> Result<Case, Failure> {
+/// Returns the case with these names, seeds and values, or says what is wrong with the values.
+pub(crate) fn checked(case: String, faults: &str, draws: Vec<Draw>, layers: Layers) -> Result<Case, Failure> {
     let layers = layers.of_one();
     let config = Config::of(&layers)?;
     let adapter = &config.target.adapter;

@@ -9,6 +9,7 @@
 //! campaign, so a campaign that was killed can be resumed.
 
 mod case;
+mod child;
 mod drive;
 mod join;
 mod order;
@@ -19,10 +20,12 @@ mod suite;
 mod table;
 
 pub(crate) use self::{
-    case::{Case, Draw, Flags, expand},
+    case::{Case, Draw, Flags, checked, expand},
+    child::{alone, command},
     drive::{Manner, drive},
     join::join,
     order::by_need,
+    pick::Ended,
     select::{Expr, is_called, named},
     shard::Shard,
     suite::{Options, Planned, Rerun, State, Suite, forget},

@@ -11,6 +11,7 @@ use reports::{
 use crate::{
     args::AcceptArgs,
     exit::{Exit, Failure},
+    hunt,
     output::terminal::Terminal,
     results::{baseline, index, rejudge},
 };
@@ -34,6 +35,15 @@ pub(crate) fn accept(args: &AcceptArgs, terminal: &Terminal) -> Result<Exit, Fai
         }
         baseline::write(path, &known)?;
         terminal.print(&format!("removed: {print}\n"));
+        return Ok(Exit::Pass);
+    }
+    if let Some((system, bug)) = hunt::find(&args.what, &terminal.store()?, terminal) {
+        for print in [&bug.id].into_iter().chain(&bug.also) {
+            known.accept(entry(args, print, &system, &bug.title));
+        }
+        baseline::write(path, &known)?;
+        let title = inert(&bug.title, VALUE);
+        terminal.print(&format!("accepted: {}  {title}\n", bug.id));
         return Ok(Exit::Pass);
     }
     for row in chosen(args, &board, terminal)? {
@@ -83,10 +93,14 @@ fn chosen<'a>(
 }
 
 fn accepted(args: &AcceptArgs, row: &Row) -> Accepted {
+    entry(args, &row.fingerprint, &row.case, &row.last_seen.title)
+}
+
+fn entry(args: &AcceptArgs, fingerprint: &Fingerprint, case: &str, title: &str) -> Accepted {
     Accepted {
-        fingerprint: row.fingerprint.clone(),
-        case: row.case.clone(),
-        title: row.last_seen.title.clone(),
+        fingerprint: fingerprint.clone(),
+        case: case.to_owned(),
+        title: title.to_owned(),
         issue: args.issue.as_deref().map(|text| inert(text, VALUE)),
         owner: args.owner.as_deref().map(|text| inert(text, VALUE)),
         since: baseline::today(),

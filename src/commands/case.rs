@@ -10,7 +10,7 @@ use crate::{
     exit::{Exit, Failure},
     output::terminal::Terminal,
     results::ci::Ci,
-    run::{Called, Order, Strict, execute},
+    run::{Called, Order, Strict, execute, survey::survey},
 };
 
 /// Runs the case.
@@ -48,6 +48,11 @@ pub(crate) fn case(args: &CaseArgs, terminal: &Terminal) -> Result<Exit, Failure
         // Only the campaign as a whole reports to the CI service.
         ci: Ci::none(),
     };
+    if args.survey {
+        let found = survey(order, terminal).map_err(|e| (e.exit.code(), e.message));
+        terminal.print(&format!("{}\n", serde_json::json!(found)));
+        return Ok(Exit::Pass);
+    }
     Ok(execute(order, terminal)?.exit)
 }
 

@@ -1,5 +1,5 @@
 //! `schism merge`: copies the runs of several machines into one store (a folder of runs). If a campaign (a batch of runs) was split
-//! into shards, the command also joins the shards' records into one.
+//! into shards, the command also joins the shards' records into one. Hunts are copied, too, and shown on one page.
 
 use std::{fs, path::Path};
 
@@ -11,6 +11,7 @@ use crate::{
     args::{MergeArgs, OnUnknown},
     campaign::{self, Suite},
     exit::{Exit, Failure},
+    hunt,
     output::terminal::Terminal,
     results::{baseline, ci::Ci, index},
 };
@@ -18,7 +19,7 @@ use crate::{
 /// Copies the runs that the destination does not have yet, and prints how many were copied.
 pub(crate) fn merge(args: &MergeArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let store = terminal.store()?;
-    let mut suites = Vec::new();
+    let (mut suites, mut hunts) = (Vec::new(), Vec::new());
     let (mut copied, mut there, mut left) = (0, 0, 0);
     let mut others = Vec::new();
     // Nothing is copied until all folders are known to exist.
@@ -41,6 +42,7 @@ pub(crate) fn merge(args: &MergeArgs, terminal: &Terminal) -> Result<Exit, Failu
     for other in others {
         let mut broken = None;
         suites.extend(suites_of(&other)?);
+        hunts.extend(hunt::read_all(&other, terminal));
         let mut lines = index::read(&other)?.entries;
         lines.retain(|line| line.gone);
         for run in other.list()? {
@@ -95,7 +97,9 @@ pub(crate) fn merge(args: &MergeArgs, terminal: &Terminal) -> Result<Exit, Failu
             terminal.say(&format!("⚠ {what}\n"));
         }
     }
-    if copied + there + left == 0 {
+    let hunted = !hunts.is_empty();
+    hunt::merge(hunts, &store, terminal)?;
+    if copied + there + left == 0 && !hunted {
         terminal.say("no runs in these folders: nothing was tested\n");
         return Ok(Exit::Unknown);
     }

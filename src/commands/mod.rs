@@ -18,6 +18,7 @@ mod faults;
 mod folder;
 pub(crate) mod gc;
 pub(crate) mod heal;
+pub(crate) mod hunt;
 pub(crate) mod import;
 pub(crate) mod index;
 pub(crate) mod lab;

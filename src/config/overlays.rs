@@ -100,6 +100,24 @@ impl Layers {
         self.with_target_defaults().origins.is_empty()
     }
 
+    /// Returns true if the user has set the value at this path, even if only to its default.
+    pub(crate) fn is_set(&self, path: &str) -> bool {
+        let sets = |layer: &Value| path.split('.').try_fold(layer, Value::get).is_some();
+        self.added.iter().any(sets)
+    }
+
+    /// Removes the value under these keys.
+    pub(crate) fn unset(&mut self, keys: &[&str]) {
+        let Some((last, around)) = keys.split_last() else {
+            return;
+        };
+        let around = around.iter().try_fold(&mut self.tree, Value::get_mut);
+        if let Some(Value::Mapping(map)) = around {
+            map.shift_remove(*last);
+        }
+        self.origins.remove(&keys.join("."));
+    }
+
     /// Returns the layers for a single run, without the keys that concern several runs.
     pub(crate) fn of_one(mut self) -> Self {
         if let Value::Mapping(map) = &mut self.tree {

@@ -19,6 +19,11 @@ static DEATH: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r#"^panic: |^fatal error: |^SIG[A-Z]+: |panicked at |PANIC: |[Aa]ssertion .*failed|ASSERTION FAILED|(crashed|terminated) by signal|[Gg]ot signal|A fatal error has been detected|"level":"(panic|fatal)""#;
     Regex::new(pattern).expect("the pattern is valid")
 });
+/// Lines that may say why a process ended, the most telling kind first.
+static TROUBLE: LazyLock<[Regex; 2]> = LazyLock::new(|| {
+    let patterns = [r"\w(Exception|Error)\b", r"(?i)fatal|error|\[(FTL|ERR)\]"];
+    patterns.map(|pattern| Regex::new(pattern).expect("the pattern is valid"))
+});
 /// Lines of a stack trace or a dump of registers, which say little without the source code.
 static TRACE: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"^\s+(at |/|\.\.\. \d+ )|^goroutine \d+|^created by |^[\w./*()\[\]-]+\(.*\)$|^\w{2,6}\s+0x[0-9a-f]+$";
@@ -57,6 +62,14 @@ impl LastWords {
     /// Returns all lines that were kept.
     pub(super) fn lines(&self) -> impl Iterator<Item = &str> {
         self.quoted.iter().chain(&self.tail).map(String::as_str)
+    }
+
+    /// Returns the line that most likely says why the process ended: the report of its death, else the last exception, else the last
+    /// error, else the last line.
+    pub(crate) fn cause(&self) -> Option<&str> {
+        let mut patterns = [&*DEATH].into_iter().chain(&*TROUBLE);
+        let last = |pattern: &Regex| self.lines().filter(|line| pattern.is_match(line)).last();
+        patterns.find_map(last).or_else(|| self.lines().last())
     }
 
     /// Returns a sentence that quotes the last words.

@@ -3,3 +3,4 @@
 pub(crate) mod delta_debugging;
 pub(crate) mod rate;
 pub(crate) mod replay;
+pub(crate) mod shrink;

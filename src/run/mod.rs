@@ -22,6 +22,7 @@ mod releases;
 mod seal;
 mod silence;
 mod start;
+pub(crate) mod survey;
 mod watch;
 
 use std::{

@@ -27,6 +27,10 @@ pub trait Product: Send + Sync + 'static {
     /// `("workload", "queue")` or `("run.time", "2m")`.
     const DEFAULTS: &'static [(&'static str, &'static str)] = &[];
 
+    /// The setups in which the system keeps its promises, as YAML. `schism hunt` draws each cluster from this list. Without a list,
+    /// it keeps the options and the number of nodes as they are. The guide to `schism hunt` describes the format.
+    const SAFE: &'static str = "";
+
     /// Returns a `Service` that can run the system on `nodes`, and that lists the workloads which the system serves. This function
     /// does nothing on the nodes yet. An error describes what is wrong with the options. Schism also calls this function with an
     /// empty `nodes`, to find out which workloads the system serves.

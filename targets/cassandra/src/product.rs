@@ -22,6 +22,7 @@ const CONNECTS: std::time::Duration = std::time::Duration::from_secs(3);
 pub struct Product;
 
 impl kit::Product for Product {
+    const SAFE: &'static str = include_str!("safe.yaml");
     type Options = Options;
     const NAME: &'static str = "cassandra";
     const ABOUT: &'static str =

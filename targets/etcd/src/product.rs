@@ -28,6 +28,7 @@ pub struct Options {
 }
 
 impl kit::Product for Product {
+    const SAFE: &'static str = include_str!("safe.yaml");
     type Options = Options;
     const NAME: &'static str = "etcd";
     const ABOUT: &'static str =

@@ -21,6 +21,7 @@ const CONNECTS: Duration = Duration::from_secs(3);
 pub struct Product;
 
 impl kit::Product for Product {
+    const SAFE: &'static str = include_str!("safe.yaml");
     type Options = Options;
     const NAME: &'static str = "kafka";
     const ABOUT: &'static str = "Apache Kafka, alone or as a cluster, over SSH; or servers that are already running: --at HOST:PORT";

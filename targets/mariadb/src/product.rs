@@ -32,6 +32,7 @@ pub(crate) const SPACE: &str = "schism";
 pub struct Product;
 
 impl kit::Product for Product {
+    const SAFE: &'static str = include_str!("safe.yaml");
     type Options = Options;
     const NAME: &'static str = "mariadb";
     const ABOUT: &'static str = "MariaDB, alone or as a Galera cluster, over SSH; or any server that speaks its protocol, such as MySQL: --at HOST:PORT";

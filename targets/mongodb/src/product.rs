@@ -16,6 +16,7 @@ use crate::{
 pub struct Product;
 
 impl kit::Product for Product {
+    const SAFE: &'static str = include_str!("safe.yaml");
     type Options = Options;
     const NAME: &'static str = "mongodb";
     const ABOUT: &'static str =

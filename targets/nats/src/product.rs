@@ -16,6 +16,7 @@ use crate::{
 pub struct Product;
 
 impl kit::Product for Product {
+    const SAFE: &'static str = include_str!("safe.yaml");
     type Options = Options;
     const NAME: &'static str = "nats";
     const ABOUT: &'static str = "NATS with JetStream, alone or as a cluster, over SSH; or servers that are already running: --at HOST:PORT";

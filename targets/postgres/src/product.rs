@@ -26,6 +26,7 @@ pub(crate) const SPACE: &str = "schism";
 pub struct Product;
 
 impl kit::Product for Product {
+    const SAFE: &'static str = include_str!("safe.yaml");
     type Options = Options;
     const NAME: &'static str = "postgres";
     const ABOUT: &'static str = "PostgreSQL, alone or with standbys, over SSH; or any server that speaks its protocol: --at HOST:PORT";

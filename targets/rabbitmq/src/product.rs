@@ -23,6 +23,7 @@ const CONNECTS: Duration = Duration::from_secs(5);
 pub struct Product;
 
 impl kit::Product for Product {
+    const SAFE: &'static str = include_str!("safe.yaml");
     type Options = Options;
     const NAME: &'static str = "rabbitmq";
     const ABOUT: &'static str = "RabbitMQ, alone or as a cluster, over SSH; or a server that is already running: --at HOST:PORT";

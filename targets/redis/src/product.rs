@@ -23,6 +23,7 @@ use crate::{
 pub struct Product;
 
 impl kit::Product for Product {
+    const SAFE: &'static str = include_str!("safe.yaml");
     type Options = Options;
     const NAME: &'static str = "redis";
     const ABOUT: &'static str = "Redis, alone, with replicas and Sentinel or as a Redis Cluster, over SSH; or any server that speaks its protocol: --at HOST:PORT";

@@ -34,6 +34,7 @@ impl Default for Options {
 }
 
 impl kit::Product for Product {
+    const SAFE: &'static str = include_str!("safe.yaml");
     type Options = Options;
     const NAME: &'static str = "zookeeper";
     const ABOUT: &'static str =

@@ -1,0 +1,352 @@
+//! The result of a hunt, and its page: the bugs first, then what was tried. The page loads nothing and runs no script.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use askama::Template;
+use chrono::{DateTime, Utc};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    across::{Ending, Fingerprint, POLICY},
+    escape::{PROSE, inert},
+    number::count,
+};
+
+/// The largest number of moments and of clusters that the page lists.
+const MAX_ROWS: usize = 300;
+
+/// What a hunt has done and found so far.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Hunt {
+    /// The id of the hunt, which is the name of its folder.
+    pub id: String,
+    /// The name of the system.
+    pub system: String,
+    /// The version that the server reports.
+    pub version: Option<String>,
+    /// The time at which the hunt began.
+    pub started: DateTime<Utc>,
+    /// The seed of the hunt's choices.
+    pub seed: String,
+    /// The part of a larger hunt, such as `1/4`.
+    pub shard: Option<String>,
+    /// The duration so far.
+    pub seconds: f64,
+    /// The exit code, if the hunt has ended.
+    pub exit: Option<u8>,
+    /// The bugs, and the other findings that are listed once.
+    pub bugs: Vec<Bug>,
+    /// The clusters of the search, in the order in which they ended. Those that repeat a bug are left out.
+    pub clusters: Vec<Cluster>,
+    /// For each moment that no earlier hunt had seen, the second at which this one saw it.
+    pub discoveries: Vec<f64>,
+}
+
+/// One run of a hunt.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Cluster {
+    /// The second of the hunt at which the run began.
+    pub began: f64,
+    /// The duration of the run.
+    pub seconds: f64,
+    /// What was drawn, in a few words.
+    pub what: String,
+    /// How the run ended.
+    pub verdict: Ending,
+    /// The findings, the doubts or the error, in a few words.
+    pub why: String,
+    /// The number of faults that were injected.
+    pub faults: u64,
+    /// The run's folder within the folder of runs, if it was kept.
+    pub run: Option<String>,
+}
+
+/// Findings that probably have one cause.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Bug {
+    /// The id, which is the same in every hunt. It depends on the system and on the symptom, and not on the faults.
+    pub id: Fingerprint,
+    /// The ids of further symptoms that came with the first.
+    pub also: Vec<Fingerprint>,
+    /// Whether the entry counts as a bug.
+    pub standing: Standing,
+    /// The code of the first finding.
+    pub code: String,
+    /// The title of the first finding.
+    pub title: String,
+    /// The explanation of the first finding.
+    pub explanation: String,
+    /// The documented behaviour that explains the finding, if any.
+    pub caveat: Option<String>,
+    /// The cluster that showed it first, in a few words.
+    pub cluster: String,
+    /// The second of the hunt at which it was first seen.
+    pub first: f64,
+    /// The number of clusters of the search that showed it.
+    pub seen: u64,
+    /// The number of fresh clusters on which it was tried again.
+    pub tries: u32,
+    /// How many of those showed it.
+    pub hits: u32,
+    /// The moments that bring it about.
+    pub moments: Vec<String>,
+    /// The folder of a run that shows it, within the folder of runs.
+    pub run: String,
+    /// The configuration that repeats it.
+    pub recipe: Option<String>,
+}
+
+/// What an entry means for the verdict. The most serious comes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Standing {
+    /// It is a bug, and not in the baseline.
+    New,
+    /// A slow machine may have caused it, and it has not appeared on a fresh cluster.
+    Doubtful,
+    /// The baseline accepts it.
+    Known,
+    /// The system's documentation allows it.
+    Documented,
+}
+
+/// For each moment and each way of striking: how often the fault struck, and how often the moment did not come.
+pub type Map = BTreeMap<String, BTreeMap<String, (u64, u64)>>;
+
+impl Standing {
+    /// Returns the standing as a label.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::New => "bug",
+            Self::Doubtful => "doubtful",
+            Self::Known => "known bug",
+            Self::Documented => "documented behaviour",
+        }
+    }
+}
+
+impl Bug {
+    /// Returns how often the bug appeared again, in words.
+    pub fn rate(&self) -> String {
+        match (self.hits, self.tries) {
+            (_, 0) => "not tried again".to_owned(),
+            (0, tries) => format!("not confirmed: 0 of {tries} fresh clusters"),
+            (hits, tries) => format!("confirmed on {hits} of {tries} fresh clusters"),
+        }
+    }
+}
+
+impl Hunt {
+    /// Returns the number of entries with this standing.
+    pub fn count(&self, standing: Standing) -> u64 {
+        self.bugs.iter().filter(|b| b.standing == standing).count() as u64
+    }
+
+    /// Returns the result in a few words: `2 bugs in etcd 3.4.23`.
+    pub fn headline(&self) -> String {
+        let bugs = match (self.count(Standing::New), self.count(Standing::Known)) {
+            (0, 0) => "no bug found".to_owned(),
+            (0, _) => "no new bug found".to_owned(),
+            (n, _) => count(n, "bug", "bugs"),
+        };
+        let version = self.version.as_deref().unwrap_or_default();
+        inert(format!("{bugs} in {} {version}", self.system).trim(), PROSE)
+    }
+
+    /// Returns the work so far in one line: `12 clusters · 340 faults · 61 moments seen, 54 struck, none new for 20:00`.
+    pub fn work(&self, map: &Map) -> String {
+        let mut parts = vec![
+            count(self.clusters.len() as u64, "cluster", "clusters"),
+            count(self.faults(), "fault", "faults"),
+        ];
+        if !map.is_empty() {
+            let seen = count(map.len() as u64, "moment", "moments");
+            let mut part = format!("{seen} seen, {} struck", struck(map));
+            let quiet = self.seconds - self.discoveries.iter().copied().fold(0.0, f64::max);
+            if quiet >= 120.0 {
+                part.push_str(&format!(", none new for {}", clock(quiet)));
+            }
+            parts.push(part);
+        }
+        parts.join(" · ")
+    }
+
+    /// Returns the page. It belongs in a folder two levels below the folder of runs.
+    pub fn page(&self, map: &Map) -> String {
+        let mut bugs = Vec::from_iter(&self.bugs);
+        bugs.sort_by_key(|bug| bug.standing);
+        let mut ways = Vec::from_iter(map.values().flat_map(BTreeMap::keys));
+        ways.sort();
+        ways.dedup();
+        let rows = map.iter().map(|(moment, tried)| Row {
+            moment,
+            bug: bugs.iter().find(|b| b.moments.contains(moment)).copied(),
+            cells: Vec::from_iter(ways.iter().map(|way| tried.get(*way).copied())),
+        });
+        let mut rows = Vec::from_iter(rows);
+        rows.sort_by_key(|row| (row.bug.is_none(), row.cells.iter().all(Option::is_none)));
+        rows.truncate(MAX_ROWS);
+        let page = Page {
+            h: self,
+            map,
+            bugs,
+            ways,
+            rows,
+        };
+        page.render().expect("the template writes to memory")
+    }
+
+    fn faults(&self) -> u64 {
+        self.clusters.iter().map(|cluster| cluster.faults).sum()
+    }
+}
+
+/// Formats seconds as `12:05` or `1:00:30`.
+pub fn clock(seconds: f64) -> String {
+    let whole = Duration::try_from_secs_f64(seconds).map_or(0, |time| time.as_secs());
+    match (whole / 3600, whole / 60 % 60, whole % 60) {
+        (0, minutes, seconds) => format!("{minutes}:{seconds:02}"),
+        (hours, minutes, seconds) => format!("{hours}:{minutes:02}:{seconds:02}"),
+    }
+}
+
+fn struck(map: &Map) -> usize {
+    let hit = |ways: &&BTreeMap<String, (u64, u64)>| ways.values().any(|tries| tries.0 > 0);
+    map.values().filter(hit).count()
+}
+
+struct Row<'a> {
+    moment: &'a str,
+    bug: Option<&'a Bug>,
+    cells: Vec<Option<(u64, u64)>>,
+}
+
+#[derive(Template)]
+#[template(path = "hunt.html")]
+struct Page<'a> {
+    h: &'a Hunt,
+    map: &'a Map,
+    bugs: Vec<&'a Bug>,
+    ways: Vec<&'a String>,
+    rows: Vec<Row<'a>>,
+}
+
+/// The functions that the template calls.
+impl Page<'_> {
+    fn class(&self) -> &'static str {
+        match (self.h.count(Standing::New), self.h.exit) {
+            (1.., _) => "fail",
+            (0, Some(0)) => "pass",
+            _ => "unknown",
+        }
+    }
+
+    fn tone(&self, bug: &Bug) -> &'static str {
+        match bug.standing {
+            Standing::New => "fail",
+            Standing::Doubtful | Standing::Known => "unknown",
+            Standing::Documented => "allowed",
+        }
+    }
+
+    fn is_reported(&self, bug: &Bug) -> bool {
+        bug.standing != Standing::Documented
+    }
+
+    fn tiles(&self) -> Vec<(String, &'static str)> {
+        let mut tiles = vec![
+            (clock(self.h.seconds), "spent"),
+            (self.h.clusters.len().to_string(), "clusters"),
+            (self.h.faults().to_string(), "faults"),
+        ];
+        if !self.map.is_empty() {
+            let moments = format!("{} of {}", struck(self.map), self.map.len());
+            tiles.push((moments, "moments struck"));
+        }
+        tiles
+    }
+
+    fn text(&self, text: &str) -> String {
+        inert(text, PROSE)
+    }
+
+    fn lines(&self, text: &str) -> String {
+        crate::escape::inert_lines(text, crate::escape::DOCUMENT)
+    }
+
+    fn clock(&self, seconds: &f64) -> String {
+        clock(*seconds)
+    }
+
+    /// Returns the address of a run's folder. The name may come from another machine, and must not lead out of the folder of runs.
+    fn link(&self, run: &str) -> String {
+        let plain = |c: &char| c.is_ascii_alphanumeric() || "-_.+/".contains(*c);
+        let run = String::from_iter(run.chars().filter(plain));
+        format!("../../{}", run.replace("..", ""))
+    }
+
+    fn clusters(&self) -> impl Iterator<Item = &Cluster> {
+        self.h.clusters.iter().rev().take(MAX_ROWS)
+    }
+
+    fn known_before(&self) -> usize {
+        self.map.len().saturating_sub(self.h.discoveries.len())
+    }
+
+    /// Returns the horizontal position of a second of the hunt, from 0 to 100.
+    fn x(&self, second: &f64) -> String {
+        let share = second / self.h.seconds.max(1.0);
+        format!("{:.2}", share.clamp(0.0, 1.0) * 100.0)
+    }
+
+    /// Returns the steps of the curve of moments, in a square of 100.
+    fn curve(&self) -> String {
+        let y = |n: usize| 100.0 - 100.0 * n as f64 / self.map.len().max(1) as f64;
+        let mut seconds = self.h.discoveries.clone();
+        seconds.sort_by(f64::total_cmp);
+        let steps = seconds.iter().zip(self.known_before() + 1..);
+        let steps = steps.map(|(second, n)| format!("H{}V{:.2}", self.x(second), y(n)));
+        let (first, steps) = (y(self.known_before()), String::from_iter(steps));
+        format!("M0 {first:.2}{steps}H100")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_page_has_bugs_first_and_takes_no_markup_or_links_from_a_record() {
+        let bug = |standing, title: &str| Bug {
+            id: Fingerprint::new("x", "", title, []),
+            also: Vec::new(),
+            standing,
+            code: "crashed".to_owned(),
+            title: title.to_owned(),
+            explanation: "<script>\u{202e}".to_owned(),
+            caveat: None,
+            cluster: String::new(),
+            first: 1.0,
+            seen: 1,
+            tries: 5,
+            hits: 4,
+            moments: Vec::new(),
+            run: "../../etc/\"x".to_owned(),
+            recipe: Some("</pre><script>".to_owned()),
+        };
+        let hunt = Hunt {
+            bugs: vec![bug(Standing::Documented, "meant"), bug(Standing::New, "bad")],
+            ..Hunt::default()
+        };
+        let ways = BTreeMap::from([("kill".to_owned(), (0, 2))]);
+        let page = hunt.page(&Map::from([("<script>".to_owned(), ways)]));
+        let at = |text| page.find(text).unwrap();
+        assert!(at(">bad<") < at(">meant<") && at(">meant<") < at("id=\"moments\""));
+        assert!(page.contains("4 of 5") && page.contains("not reached 2"));
+        for bad in ["<script", "\u{202e}", "../../../"] {
+            assert!(!page.contains(bad), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! The arguments of `schism hunt`.
+
+use clap::{Arg, Args};
+
+use super::{CiChoice, RunArgs};
+
+/// The arguments of `schism hunt`: those of `schism run`, without the flags that select cases.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "\
+Runs one cluster after the other, each with other settings, calls and faults. What you set stays fixed. Each bug is repeated on \
+    fresh clusters and made smaller; this takes at most half of the budget. What a hunt has tried is kept in the folder of runs, and \
+    the next hunt continues from there.
+
+Examples:
+    sudo schism hunt etcd --lab 3 --budget 30m
+    sudo schism hunt nats --lab 3 --budget 8h --jobs 4 --set target.version=latest
+    sudo schism hunt ./mydb.http.yaml --lab 3 --until-fail
+    schism hunt embedded --mode quorum --budget 2m",
+    mut_arg("what", |arg| arg.value_name("FILE|TARGET").help(
+        "What to test: the name of a target, an adapter's file, or a configuration file. Default: ./schism.yaml if it exists, else embedded"
+    ).long_help(None)),
+    mut_arg("budget", searching("Time limit for the whole hunt. Fetching the server does not count. Default: 10m")),
+    mut_arg("until_fail", searching("Stop searching at the first new bug; then confirm and shrink it")),
+    mut_arg("jobs", searching("Run up to N clusters at once. This needs the embedded target or --lab N")),
+    mut_arg("shard", searching("Hunt as part I of N, or `auto`; the parts draw different clusters, and `schism merge` joins them")),
+    mut_arg("profile", searching("Apply this profile of the configuration")),
+    mut_arg("lab", |arg| arg.help("Create local clusters of at most N nodes (needs root), or use the lab with this name")),
+    mut_arg("time", |arg| arg.help("How long clients and faults run on each cluster")),
+    mut_arg("verbose", |arg| arg.help("Also show the messages of each run")),
+    mut_arg("expr", hidden),
+    mut_arg("dry_run", hidden),
+    mut_arg("repeat", hidden),
+    mut_arg("retry_errors", hidden),
+    mut_arg("resume", hidden),
+    mut_arg("ci", hidden),
+    mut_arg("strict_baseline", hidden)
+)]
+pub(crate) struct HuntArgs {
+    #[command(flatten)]
+    pub(crate) run: RunArgs,
+    /// Number of fresh clusters on which each bug is tried again. With 0, bugs are neither confirmed nor shrunk.
+    #[arg(long, default_value_t = 5, value_name = "N", help_heading = "Search")]
+    pub(crate) tries: u32,
+    /// Inject all faults at random times, and none at file operations or log lines.
+    #[arg(long, help_heading = "Search")]
+    pub(crate) blind: bool,
+}
+
+fn searching(help: &'static str) -> impl FnOnce(Arg) -> Arg {
+    move |arg| arg.help(help).long_help(None).help_heading("Search")
+}
+
+fn hidden(arg: Arg) -> Arg {
+    arg.hide(true)
+}
+
+impl HuntArgs {
+    /// Returns a flag that was given although only `schism run` has a use for it.
+    pub(crate) fn misplaced(&self) -> Option<&'static str> {
+        let cases = &self.run.campaign;
+        let flags = [
+            ("--expr", cases.expr.is_some()),
+            ("--dry-run", cases.dry_run),
+            ("--repeat", cases.repeat.is_some()),
+            ("--retry-errors", cases.retry_errors.is_some()),
+            ("--resume", cases.resume.is_some()),
+            ("--ci", self.run.ci != CiChoice::default()),
+            ("--strict-baseline", self.run.strict_baseline),
+        ];
+        let mut given = flags.into_iter().filter(|(_, given)| *given);
+        given.next().map(|(flag, _)| flag)
+    }
+}

@@ -1,0 +1,53 @@
+//! `schism hunt`: searches a system for bugs within a time limit.
+
+use std::time::Duration;
+
+use crate::{
+    args::HuntArgs,
+    campaign::Shard,
+    config::Config,
+    exit::{Exit, Failure},
+    hunt::{Terms, drive},
+    output::{terminal::Terminal, ui::last_words},
+    run::choose,
+};
+
+/// The default time limit.
+const BUDGET: Duration = Duration::from_secs(600);
+
+/// Hunts. With `--json`, the last line is a verdict even if the hunt could not begin.
+pub(crate) fn hunt(args: &HuntArgs, terminal: &Terminal) -> Result<Exit, Failure> {
+    let ended = terms(args).and_then(|terms| drive(&terms, terminal));
+    if let (Err(failure), true) = (&ended, args.run.json) {
+        last_words(failure, |line| terminal.print(line));
+    }
+    ended
+}
+
+fn terms(args: &HuntArgs) -> Result<Terms<'_>, Failure> {
+    if let Some(flag) = args.misplaced() {
+        return Err(Failure::usage(format!(
+            "{flag} belongs to `schism run`; a hunt has no use for it"
+        )));
+    }
+    let (config, layers) = Config::resolve(&args.run)?;
+    if !config.cases.is_empty() {
+        return Err(Failure::usage(
+            "the configuration lists cases, but a hunt draws its own; name a target, or a file without `cases`",
+        ));
+    }
+    let budget = config.budget.map_or(BUDGET, |time| time.0);
+    if budget.is_zero() {
+        return Err(Failure::usage("--budget: must be longer than 0, such as 30m"));
+    }
+    let shard = args.run.campaign.shard.as_deref();
+    let shard = shard.map(|text| Shard::read(text, |name| std::env::var(name).ok()));
+    Ok(Terms {
+        args,
+        layers: layers.of_one(),
+        budget,
+        jobs: config.jobs,
+        seed: choose(config.run.seed)?,
+        shard: shard.transpose().map_err(Failure::usage)?,
+    })
+}

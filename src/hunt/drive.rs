@@ -1,0 +1,452 @@
+//! Carries out a hunt. Each job is a thread that runs one cluster after the other, and examines the bugs that it finds.
+
+use std::{
+    path::PathBuf,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
+
+use chrono::Utc;
+use generator::Seed;
+use reports::{
+    across::Ending,
+    escape::inert,
+    hunt::{Hunt, Standing, clock},
+};
+use runner::store::{RunDir, Store, run_suffix, suite_id};
+use serde_json::json;
+
+use super::{
+    examine::{self, Examined},
+    launch,
+    outcome::{Outcome, Symptom},
+    record::{self, Record},
+    screen::{self, Screen},
+    swarm::{Plan, Situation, Swarm},
+    tally::Tally,
+};
+use crate::{
+    args::{HuntArgs, OnUnknown},
+    campaign::Shard,
+    config::Layers,
+    exit::{Exit, Failure},
+    output::terminal::Terminal,
+    process::signals::Signals,
+    registry,
+    repeat::shrink::discard,
+    results::{baseline, index},
+    run::{random, seed_text},
+};
+
+/// The number of broken runs in a row that ends a hunt.
+const PATIENCE: usize = 6;
+/// The shortest workload for which a cluster is started.
+const SHORTEST: Duration = Duration::from_secs(3);
+/// How long a run may take to heal and check after the budget has ended. After that, it only heals.
+const GRACE: Duration = Duration::from_secs(60);
+/// How often the live line is drawn.
+const BEAT: Duration = Duration::from_millis(200);
+
+/// What the user has asked for.
+pub(crate) struct Terms<'a> {
+    /// The command line.
+    pub(crate) args: &'a HuntArgs,
+    /// The values that stay fixed.
+    pub(crate) layers: Layers,
+    /// The time limit.
+    pub(crate) budget: Duration,
+    /// The number of clusters at a time.
+    pub(crate) jobs: u32,
+    /// The seed of all choices.
+    pub(crate) seed: Seed,
+    /// The part of a larger hunt.
+    pub(crate) shard: Option<Shard>,
+}
+
+struct Drive<'a> {
+    terms: &'a Terms<'a>,
+    terminal: &'a Terminal,
+    store: Store,
+    swarm: Swarm,
+    /// The file from which runs learn what was tried.
+    memory: PathBuf,
+    /// Whether each run has nodes of its own, which end with it.
+    disposable: bool,
+    screen: Screen,
+    signals: Arc<Signals>,
+    began: Instant,
+    state: Mutex<State>,
+}
+
+struct State {
+    tally: Tally,
+    /// What each job is doing.
+    doing: Vec<String>,
+    /// The time that was spent on examining bugs, or is set aside for it.
+    examining: Duration,
+    /// The error that ends the hunt.
+    failure: Option<Failure>,
+    /// Whether a run has met a bug in schism.
+    own_bug: bool,
+}
+
+/// Hunts until the budget is spent, and prints the result.
+pub(crate) fn drive(terms: &Terms<'_>, terminal: &Terminal) -> Result<Exit, Failure> {
+    let drive = Drive::new(terms, terminal)?;
+    std::thread::scope(|scope| {
+        let drive = &drive;
+        let work = |job| {
+            scope.spawn(move || {
+                if let Err(failure) = drive.work(job) {
+                    drive.state().failure.get_or_insert(failure);
+                }
+                drive.doing(job, String::new());
+            })
+        };
+        let jobs = Vec::from_iter((0..terms.jobs as usize).map(work));
+        while !jobs.iter().all(|job| job.is_finished()) {
+            drive.screen.progress(|| drive.progress());
+            std::thread::sleep(BEAT);
+        }
+    });
+    drive.screen.settle();
+    drive.conclude()
+}
+
+impl<'a> Drive<'a> {
+    fn new(terms: &'a Terms<'a>, terminal: &'a Terminal) -> Result<Self, Failure> {
+        let store = terminal.store()?;
+        let known = (baseline::read(terminal.baseline())?, baseline::today());
+        let mut hunt = Hunt::default();
+        hunt.started = Utc::now();
+        hunt.id = suite_id(hunt.started, &run_suffix(hunt.started, random()?))?;
+        let memory = record::folder(&store, &hunt.id).join("memory.json");
+        let searches = (!terms.args.blind).then(|| memory.clone());
+        let mut swarm = Swarm::new(terms.layers.clone(), searches)?;
+        let case = launch::case(&swarm.to_survey()?, terms.seed)?;
+        let disposable = case.has_own_cluster();
+        if terms.jobs > 1 && !disposable {
+            return Err(Failure::usage(format!(
+                "--jobs {}: the runs would share their nodes; use embedded, or --lab N",
+                terms.jobs
+            )));
+        }
+        let signals = Signals::watch()?;
+        let survey = launch::survey(case, terminal);
+        if let Some(stopped) = signals.failure("stopped before the first cluster") {
+            return Err(stopped);
+        }
+        swarm.learn(survey?)?;
+        hunt.system = registry::name_of(&swarm.config.target.adapter);
+        hunt.seed = seed_text(terms.seed);
+        hunt.shard = terms.shard.map(|shard| format!("shard {shard}"));
+        let seed = terms.seed.derive(hunt.shard.as_deref().unwrap_or_default());
+        let release = swarm.release("version").or(swarm.release("binaries"));
+        let record = Record::new(hunt, release.unwrap_or_default().to_owned());
+        let mut earlier = record::read_all(&store, terminal);
+        earlier.retain(|other| other.is_like(&record));
+        let began = Instant::now();
+        let screen = Screen::new(&terms.args.run, terminal, began);
+        let after = match earlier.len() {
+            0 => String::new(),
+            1 => ", after 1 earlier hunt".to_owned(),
+            n => format!(", after {n} earlier hunts"),
+        };
+        screen.note(&format!(
+            "hunting in {} for {}{after}   seed {}   hunt {}",
+            format!("{} {}", record.hunt.system, record.release).trim(),
+            clock(terms.budget.as_secs_f64()),
+            record.hunt.seed,
+            record.hunt.id,
+        ));
+        let state = State {
+            tally: Tally::new(record, seed, &earlier, known),
+            doing: vec![String::new(); terms.jobs as usize],
+            examining: Duration::ZERO,
+            failure: None,
+            own_bug: false,
+        };
+        Ok(Self {
+            terms,
+            terminal,
+            store,
+            swarm,
+            memory,
+            disposable,
+            screen,
+            signals,
+            began,
+            state: Mutex::new(state),
+        })
+    }
+
+    fn work(&self, job: usize) -> Result<(), Failure> {
+        while let Some(plan) = self.next()? {
+            self.doing(job, plan.what.clone());
+            let began = self.began.elapsed().as_secs_f64();
+            let outcome = self.run(job, &plan.layers, plan.seed, &|| self.is_over(&self.state()))?;
+            let open = self.count(&plan, began, &outcome)?;
+            for (bug, symptom) in open {
+                if let Some(dir) = &outcome.dir {
+                    self.examine(job, bug, (dir, symptom), &plan)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Draws the next cluster, unless the hunt is over.
+    fn next(&self) -> Result<Option<Plan>, Failure> {
+        let mut state = self.state();
+        let longest = self.left().saturating_sub(state.tally.overhead);
+        let is_first = state.tally.record.hunt.clusters.is_empty() && !self.left().is_zero();
+        if self.is_over(&state) || self.signals.exit().is_some() || longest < SHORTEST && !is_first {
+            return Ok(None);
+        }
+        let tally = &mut state.tally;
+        record::write(&self.memory, &json!(tally.memory).to_string())?;
+        let now = Situation {
+            version: tally.record.hunt.version.as_deref(),
+            avoid: &tally.avoid(),
+            overhead: tally.overhead,
+            longest: longest.min(self.terms.budget / 4),
+        };
+        self.swarm.draw(&mut tally.deck, &now).map(Some)
+    }
+
+    /// Returns true if the search ends before its budget.
+    fn is_over(&self, state: &State) -> bool {
+        let found = state.tally.record.hunt.count(Standing::New) > 0;
+        state.failure.is_some() || found && self.terms.args.run.campaign.until_fail
+    }
+
+    /// Makes a run. It is interrupted by the user, by the end of the budget, or when `needless` says so.
+    fn run(
+        &self,
+        job: usize,
+        layers: &Layers,
+        seed: Seed,
+        needless: &dyn Fn() -> bool,
+    ) -> Result<Outcome, Failure> {
+        let interrupts = || {
+            let once = self.signals.exit().is_some() || self.left().is_zero() || needless();
+            let late = self.began.elapsed() > self.terms.budget + GRACE;
+            u32::from(once) + u32::from(late || self.signals.heal_only().is_stopped())
+        };
+        let name = format!("job {}", job + 1);
+        let outcome = launch::run(launch::case(layers, seed)?, &name, &self.aside(), &interrupts)?;
+        self.state().own_bug |= outcome.exit == Exit::Bug.code();
+        // Faults may be left on nodes that outlive the run.
+        let broke = outcome.verdict == Ending::Error && !outcome.is_interrupted();
+        let unsound = broke || outcome.exit == Exit::Infrastructure.code();
+        match &outcome.dir {
+            Some(dir) if unsound && !self.disposable => Err(Failure::infrastructure(format!(
+                "run {} broke, and may have left faults on the nodes; undo them with `schism heal`: {}",
+                dir.id(),
+                outcome.why
+            ))),
+            _ => Ok(outcome),
+        }
+    }
+
+    /// Counts and shows a run. Returns the bugs to examine, each with its symptom in this run.
+    fn count<'o>(
+        &self,
+        plan: &Plan,
+        began: f64,
+        outcome: &'o Outcome,
+    ) -> Result<Vec<(usize, &'o Symptom)>, Failure> {
+        let mut state = self.state();
+        let before = state.tally.record.hunt.clusters.len();
+        let (filed, keep) = state.tally.add(plan, began, outcome);
+        self.save(&mut state)?;
+        if let Some(dir) = outcome.dir.as_ref().filter(|_| !keep) {
+            discard(dir, self.terminal)?;
+        }
+        let hunt = &state.tally.record.hunt;
+        let Some(cluster) = hunt.clusters.get(before) else {
+            return Ok(Vec::new());
+        };
+        let why = inert(cluster.why.lines().next().unwrap_or_default(), 200);
+        let verdict = self.terminal.news_verdict(cluster.verdict.word());
+        let line = format!("{:>7}  {verdict}{}   {why}", clock(hunt.seconds), cluster.what);
+        self.screen.note(line.trim_end());
+        self.screen.emit("cluster", json!(cluster));
+        let mut open = Vec::new();
+        for (filed, symptom) in filed.iter().zip(&outcome.symptoms) {
+            let bug = &hunt.bugs[filed.bug];
+            let event = json!({
+                "bug": bug.id, "standing": bug.standing, "codes": symptom.codes, "title": symptom.finding.title,
+                "explanation": symptom.finding.explanation, "signature": symptom.signature, "after": symptom.after,
+                "workload": plan.workload, "nodes": plan.nodes, "cluster": plan.what, "run": cluster.run,
+            });
+            self.screen.emit("finding", event);
+            open.extend(filed.examine.then_some((filed.bug, symptom)));
+        }
+        let broken = hunt.clusters.iter().rev();
+        if broken.take_while(|it| it.verdict == Ending::Error).count() >= PATIENCE {
+            let message = format!("{PATIENCE} runs in a row broke; the last one: {}", outcome.why);
+            return Err(match outcome.exit == Exit::Usage.code() {
+                true => Failure::usage(message),
+                false => Failure::infrastructure(message),
+            });
+        }
+        Ok(open)
+    }
+
+    /// Repeats and shrinks a bug. One bug may take a quarter of the budget, and all together half of it. If the search has ended,
+    /// they may take the rest.
+    fn examine(
+        &self,
+        job: usize,
+        bug: usize,
+        (dir, symptom): (&RunDir, &Symptom),
+        plan: &Plan,
+    ) -> Result<(), Failure> {
+        let (began, budget) = (Instant::now(), self.terms.budget);
+        let allowed = {
+            let mut state = self.state();
+            let share = (budget * self.terms.jobs / 2).saturating_sub(state.examining);
+            let allowed = match self.is_over(&state) {
+                true => self.left(),
+                false => share.min(budget / 4).min(self.left()),
+            };
+            state.examining += allowed;
+            allowed
+        };
+        let made = std::cell::Cell::new(0);
+        let run = |layers: &Layers, seed| {
+            if self.signals.exit().is_some() {
+                return Ok(None);
+            }
+            made.set(made.get() + 1);
+            let (title, made) = (&symptom.finding.title, made.get());
+            self.doing(job, format!("repeating and shrinking, try {made}: {title}"));
+            self.run(job, layers, seed, &|| false).map(Some)
+        };
+        let task = examine::Task {
+            dir,
+            symptom,
+            options: &plan.options,
+            tries: self.terms.args.tries,
+            deadline: began + allowed,
+        };
+        let examined = examine::examine(&task, &run, &self.aside());
+        let mut state = self.state();
+        state.examining = state.examining - allowed + began.elapsed();
+        let bug = &mut state.tally.record.hunt.bugs[bug];
+        match examined {
+            Ok(examined) => Examined::enter(examined, bug),
+            Err(failure) => {
+                let why = inert(&failure.message, 500);
+                let warning = format!("⚠ {} could not be tried again: {why}\n", bug.id);
+                self.screen.say(&warning);
+            }
+        }
+        self.screen.emit("bug", json!(bug));
+        let (title, rate) = (inert(&bug.title, 200), bug.rate());
+        let word = bug.standing.word();
+        self.screen.note(&format!("         {word} {}: {title}; {rate}", bug.id));
+        self.save(&mut state).map(drop)
+    }
+
+    fn conclude(&self) -> Result<Exit, Failure> {
+        let mut state = self.state();
+        let failure = state.failure.take();
+        let found = match (state.tally.conclude(), &failure) {
+            (Exit::Fail, _) => Exit::Fail,
+            _ if state.own_bug => Exit::Bug,
+            (_, Some(failure)) => failure.exit,
+            (exit, None) => exit,
+        };
+        let exit = match (self.signals.exit(), found) {
+            (Some(stopped), _) => stopped,
+            (None, Exit::Unknown) if self.terms.args.run.on_unknown != OnUnknown::Fail => Exit::Pass,
+            (None, found) => found,
+        };
+        state.tally.record.hunt.exit = Some(exit.code());
+        let page = self.save(&mut state)?;
+        // Each hunt makes this file anew from the records.
+        let _ = std::fs::remove_file(&self.memory);
+        let hunt = &state.tally.record.hunt;
+        let mut bugs = hunt.bugs.clone();
+        bugs.sort_by_key(|bug| std::cmp::Reverse(bug.standing));
+        let runs = self.terminal.runs();
+        let mut text = String::from_iter(bugs.iter().map(|bug| format!("\n{}", screen::entry(bug, runs))));
+        if let Some(failure) = failure {
+            text.push_str(&format!("\nstopped early: {}\n", inert(&failure.message, 2000)));
+        }
+        let word = match found {
+            Exit::Pass => "pass",
+            Exit::Fail => "fail",
+            Exit::Unknown => "unknown",
+            _ => "error",
+        };
+        let work = hunt.work(&record::map(&state.tally.memory));
+        let (verdict, time) = (self.terminal.news_verdict(word), clock(hunt.seconds));
+        text.push_str(&format!("\n{verdict}{}\n  {time} · {work}\n", hunt.headline()));
+        let lacks = |it: &&reports::hunt::Cluster| matches!(it.verdict, Ending::Unknown | Ending::Error);
+        if let n @ 1.. = hunt.clusters.iter().filter(lacks).count() {
+            text.push_str(&format!("  {n} of the clusters gave no verdict\n"));
+        }
+        self.screen.say(&format!("{text}  page  {}\n", page.display()));
+        let verdict = json!({
+            "verdict": word, "exit": exit.code(), "hunt": hunt.id, "page": page, "seconds": hunt.seconds,
+            "system": hunt.system, "version": hunt.version, "clusters": hunt.clusters.len(),
+            "moments": state.tally.memory.moments.len(), "bugs": hunt.bugs,
+        });
+        self.screen.emit("verdict", verdict);
+        // The overview still lists the runs that were deleted.
+        let known = baseline::read(self.terminal.baseline());
+        if let Err(e) = known.and_then(|known| index::render(&self.store, &known)) {
+            self.screen.say(&format!("⚠ {}\n", e.message));
+        }
+        Ok(exit)
+    }
+
+    /// Writes the record and the page, and returns the path of the page.
+    fn save(&self, state: &mut State) -> Result<PathBuf, Failure> {
+        let tally = &mut state.tally;
+        tally.record.hunt.seconds = self.began.elapsed().as_secs_f64();
+        tally.record.drawn.clone_from(&tally.deck.drawn);
+        tally.record.write(&self.store, &tally.memory)
+    }
+
+    /// Returns the live line, and a line for each job.
+    fn progress(&self) -> Vec<String> {
+        let mut state = self.state();
+        state.tally.record.hunt.seconds = self.began.elapsed().as_secs_f64();
+        let hunt = &state.tally.record.hunt;
+        let mut lines = vec![format!(
+            "{} of {} · bugs: {} · {}",
+            clock(hunt.seconds),
+            clock(self.terms.budget.as_secs_f64()),
+            hunt.count(Standing::New),
+            hunt.work(&record::map(&state.tally.memory)),
+        )];
+        let stopping = self.signals.exit().map(|_| "stopping: ");
+        let doing = state.doing.iter().filter(|what| !what.is_empty());
+        lines.extend(doing.map(|what| format!("  ▶ {}{what}", stopping.unwrap_or_default())));
+        lines
+    }
+
+    /// Returns the terminal for the messages of single runs.
+    fn aside(&self) -> Terminal {
+        match self.terms.args.run.verbose {
+            0 => self.terminal.muted(),
+            _ => self.terminal.clone(),
+        }
+    }
+
+    fn doing(&self, job: usize, what: String) {
+        self.state().doing[job] = what;
+    }
+
+    fn left(&self) -> Duration {
+        self.terms.budget.saturating_sub(self.began.elapsed())
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,27 @@
+//! Hunts for bugs: a series of ordinary runs, each in a process and on a cluster of its own.
+//!
+//! ```text
+//! swarm ─► launch ─► outcome ─► tally ─► examine (a new bug only) ─► record
+//!   ▲                             │
+//!   └──── moments to try, and what to put off
+//! ```
+//! `swarm` draws a cluster from the target's safe setups (`setup`), with the choices of a `deck`. `launch` runs it, and `outcome` reads
+//! what the run found. `tally` files each finding under a bug, by its `signature`. `examine` repeats a new bug and makes it smaller.
+//! `record` saves everything after each step, `drive` connects the steps, and `screen` shows them.
+
+mod deck;
+mod drive;
+mod examine;
+mod launch;
+mod outcome;
+mod record;
+mod screen;
+mod setup;
+mod signature;
+mod swarm;
+mod tally;
+
+pub(crate) use self::{
+    drive::{Terms, drive},
+    record::{find, merge, read_all},
+};

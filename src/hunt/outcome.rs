@@ -1,0 +1,196 @@
+//! Reads what a run of a hunt has found, and groups its findings by their probable cause.
+
+use std::time::Duration;
+
+use checkers::{
+    Finding,
+    health::{CODES, CRASHED, NO_RECOVERY, NO_RESTART},
+};
+use history::fault::FaultSpan;
+use nemesis::Coverage;
+use reports::{
+    FindingEntry, VerdictFile,
+    across::{Ending, Fingerprint},
+};
+use runner::store::{RunDir, Store, VERDICT};
+
+use super::signature::{frames, shape};
+use crate::{
+    campaign::Ended,
+    exit::{Exit, Failure},
+    health::{Entry, HEALTH, Health, LastWords},
+    runs::record::{self, Record},
+};
+
+/// How a run ended.
+pub(super) struct Outcome {
+    /// The exit code of its process.
+    pub(super) exit: u8,
+    pub(super) verdict: Ending,
+    /// The findings, the doubts or the error, in a few words.
+    pub(super) why: String,
+    pub(super) took: Duration,
+    /// The duration of the workload.
+    pub(super) worked: Duration,
+    pub(super) dir: Option<RunDir>,
+    /// The version that the server reported.
+    pub(super) version: Option<String>,
+    /// The number of faults that were injected.
+    pub(super) faults: u64,
+    pub(super) moments: Coverage,
+    pub(super) symptoms: Vec<Symptom>,
+}
+
+/// Findings of one run that probably have one cause.
+pub(super) struct Symptom {
+    /// The id of the first finding.
+    pub(super) id: Fingerprint,
+    /// The ids of the other findings.
+    pub(super) also: Vec<Fingerprint>,
+    /// The codes of all the findings.
+    pub(super) codes: Vec<String>,
+    /// The first finding.
+    pub(super) finding: FindingEntry,
+    /// For a failed node, the shape of its last words, and the top of its stack trace.
+    pub(super) signature: String,
+    /// The documented behaviour that explains the findings.
+    pub(super) caveat: Option<String>,
+    /// The faults that began before the first finding ended, in words.
+    pub(super) after: Vec<String>,
+}
+
+impl Outcome {
+    /// Reads the folder of a run whose process has ended.
+    pub(super) fn of(ended: Ended, store: &Store) -> Result<Self, Failure> {
+        let mut outcome = Self {
+            exit: ended.exit,
+            verdict: Ending::Error,
+            why: ended.error.unwrap_or_default(),
+            took: Duration::from_secs_f64(ended.seconds),
+            worked: Duration::ZERO,
+            dir: ended.run.and_then(|id| store.resolve(&id).ok()),
+            version: None,
+            faults: 0,
+            moments: Coverage::default(),
+            symptoms: Vec::new(),
+        };
+        let Some(dir) = outcome.dir.clone() else {
+            return Ok(outcome);
+        };
+        outcome.moments = Coverage::read(&dir.path().join(Coverage::FILE)).unwrap_or_default();
+        let file = std::fs::read(dir.path().join(VERDICT)).unwrap_or_default();
+        // The file of a run that broke has another form.
+        let Ok(verdict) = serde_json::from_slice::<VerdictFile>(&file) else {
+            return Ok(outcome);
+        };
+        let record = Record::read(dir.path())?;
+        let mut endings = Ending::ALL.into_iter();
+        let ending = endings.find(|ending| ending.word() == verdict.verdict.word());
+        outcome.verdict = ending.unwrap_or(Ending::Error);
+        let titles = verdict.findings.iter().map(|f| f.title.as_str());
+        let doubts = verdict.causes.iter().map(|cause| cause.code.as_str());
+        let why = Vec::from_iter(titles.chain(doubts).take(3));
+        if !why.is_empty() {
+            outcome.why = why.join("; ");
+        }
+        outcome.faults = verdict.faults.injected;
+        let window = record.meta.phases.workload;
+        outcome.worked = window.map_or(Duration::ZERO, |it| it.until.since(it.from));
+        outcome.symptoms = symptoms(&dir, &record, verdict.findings)?;
+        outcome.version = record.meta.target_version;
+        Ok(outcome)
+    }
+
+    /// Returns true if the run was stopped.
+    pub(super) fn is_interrupted(&self) -> bool {
+        Exit::of_case(self.exit).is_interrupt()
+    }
+}
+
+impl Symptom {
+    /// Returns the ids of all the findings.
+    pub(super) fn ids(&self) -> impl Iterator<Item = &Fingerprint> {
+        [&self.id].into_iter().chain(&self.also)
+    }
+
+    /// Returns true if the findings are about what clients saw, and not about a node.
+    pub(super) fn is_in_history(&self) -> bool {
+        !CODES.contains(&self.finding.code.as_str())
+    }
+}
+
+/// Groups the findings of a run. One lost write shows as several anomalies, so those of the history count as one symptom. Findings
+/// about nodes are one symptom if they have the same signature.
+fn symptoms(
+    dir: &RunDir,
+    Record { faults, meta }: &Record,
+    findings: Vec<FindingEntry>,
+) -> Result<Vec<Symptom>, Failure> {
+    let entries: Vec<Entry> = record::lines(&dir.path().join(HEALTH))?;
+    let health = Health::from_iter(entries.iter().cloned());
+    let is_down = findings.iter().any(|found| found.code == NO_RESTART);
+    let mut all: Vec<Symptom> = Vec::new();
+    for found in findings {
+        // Where a node does not start, it is no news that the cluster does not serve.
+        if is_down && found.code == NO_RECOVERY {
+            continue;
+        }
+        let (finding, version) = (Finding::from(&found), meta.target_version.as_deref());
+        let mut caveats = health.caveats().iter();
+        let caveat = caveats.find(|caveat| caveat.applies(&finding, faults, version));
+        let signature = signature(dir, &found, &entries).unwrap_or_default();
+        // A process that ends for one reason may or may not do so again at its next start.
+        let oracle = match found.code.as_str() {
+            NO_RESTART => CRASHED,
+            code => code,
+        };
+        let documented = caveat.map(|_| "documented");
+        let before = |fault: &&FaultSpan| fault.injected.is_some() && fault.began <= found.until;
+        let after = faults.iter().filter(before);
+        let symptom = Symptom {
+            id: Fingerprint::new(&meta.target, oracle, &signature, documented),
+            also: Vec::new(),
+            codes: vec![found.code.clone()],
+            caveat: caveat.map(|caveat| caveat.text.clone()),
+            after: after.map(|f| format!("{}: {}", f.kind, f.what)).collect(),
+            finding: found,
+            signature,
+        };
+        let same = |other: &&mut Symptom| {
+            let both = other.is_in_history() && symptom.is_in_history();
+            other.id == symptom.id || both && other.caveat.is_some() == symptom.caveat.is_some()
+        };
+        match all.iter_mut().find(same) {
+            Some(other) => {
+                other.codes.extend(symptom.codes);
+                if other.ids().all(|id| *id != symptom.id) {
+                    other.also.push(symptom.id);
+                }
+            }
+            None => all.push(symptom),
+        }
+    }
+    Ok(all)
+}
+
+/// Returns the signature of a finding about a node.
+fn signature(dir: &RunDir, found: &FindingEntry, entries: &[Entry]) -> Option<String> {
+    let of_exit = |node: &str, said: &LastWords| {
+        let cause = said.cause()?;
+        let mut parts = vec![shape(cause)];
+        parts.extend(frames(&dir.path().join("nodes").join(node), cause));
+        Some(parts.join(" in "))
+    };
+    let is_about = |node: &str| found.title.split(' ').next() == Some(node);
+    let mut entries = entries.iter().rev();
+    entries.find_map(|entry| match (found.code.as_str(), entry) {
+        (CRASHED, Entry::Exit(it)) if is_about(&it.exit.node) && it.exit.seen == found.until => {
+            of_exit(&it.exit.node, &it.said)
+        }
+        (NO_RESTART, Entry::Exit(it)) if is_about(&it.exit.node) => {
+            of_exit(&it.exit.node, &it.said)
+        }
+        (NO_RECOVERY, Entry::Recovery(it)) => Some(shape(&it.unwell.as_ref()?.answer)),
+        _ => None,
+    })
+}

@@ -1,0 +1,188 @@
+//! The records of hunts: `hunts/ID/hunt.json` in the folder of runs, with `hunt.html` beside it.
+//!
+//! A record has only what its own hunt has tried, and is replaced as a whole. The memory of a release is the sum of its records. So
+//! hunts can run at the same time, and merging a record twice counts it once.
+
+use std::path::{Path, PathBuf};
+
+use nemesis::Coverage;
+use reports::hunt::{Bug, Hunt, Map, Standing};
+use runner::store::{RunDir, Store, is_run_id, safe_name};
+use serde::{Deserialize, Serialize};
+
+use super::{deck::Drawn, screen};
+use crate::{exit::Failure, output::terminal::Terminal};
+
+/// The version of [`Record`] that this program writes.
+const SCHEMA: u32 = 1;
+const HUNTS: &str = "hunts";
+const RECORD: &str = "hunt.json";
+const PAGE: &str = "hunt.html";
+
+/// The record of a hunt.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Record {
+    schema: u32,
+    /// The version or the build that the user chose. Empty for the one that the target installs by itself.
+    pub(super) release: String,
+    #[serde(flatten)]
+    pub(super) hunt: Hunt,
+    pub(super) drawn: Drawn,
+    pub(super) moments: Coverage,
+}
+
+impl Record {
+    /// Returns the record of a hunt that has tried nothing yet.
+    pub(super) fn new(hunt: Hunt, release: String) -> Self {
+        Self {
+            schema: SCHEMA,
+            release,
+            hunt,
+            drawn: Drawn::new(),
+            moments: Coverage::default(),
+        }
+    }
+
+    /// Returns true if both hunts are of the same release of the same system.
+    pub(super) fn is_like(&self, other: &Self) -> bool {
+        (&self.hunt.system, &self.release) == (&other.hunt.system, &other.release)
+    }
+
+    /// Writes the record and its page, and returns the path of the page. The page shows `moments`.
+    pub(super) fn write(&self, store: &Store, moments: &Coverage) -> Result<PathBuf, Failure> {
+        let folder = folder(store, &self.hunt.id);
+        write(&folder.join(RECORD), &serde_json::json!(self).to_string())?;
+        write(&folder.join(PAGE), &self.hunt.page(&map(moments)))?;
+        Ok(folder.join(PAGE))
+    }
+
+    /// Adds another hunt, as if it had run at the same time.
+    pub(super) fn add(&mut self, other: &Self) {
+        self.moments.merge(&other.moments);
+        for (value, times) in &other.drawn {
+            *self.drawn.entry(value.clone()).or_default() += times;
+        }
+        let (ours, theirs) = (&mut self.hunt, &other.hunt);
+        ours.seconds = ours.seconds.max(theirs.seconds);
+        ours.version = ours.version.take().or(theirs.version.clone());
+        ours.exit = ours.exit.zip(theirs.exit).map(|(a, b)| a.max(b));
+        ours.clusters.extend(theirs.clusters.iter().cloned());
+        for bug in &theirs.bugs {
+            let same = |it: &&mut Bug| it.id == bug.id || it.also.contains(&bug.id);
+            let Some(same) = ours.bugs.iter_mut().find(same) else {
+                ours.bugs.push(bug.clone());
+                continue;
+            };
+            let (seen, first) = (same.seen + bug.seen, same.first.min(bug.first));
+            if bug.hits > same.hits {
+                *same = bug.clone();
+            }
+            (same.seen, same.first) = (seen, first);
+        }
+    }
+}
+
+/// Returns the folder of a hunt.
+pub(super) fn folder(store: &Store, id: &str) -> PathBuf {
+    store.root().join(HUNTS).join(id)
+}
+
+/// Returns the path of a run within the folder of runs.
+pub(super) fn path_of(dir: &RunDir) -> String {
+    let parts = Vec::from_iter(dir.path().iter());
+    let last = PathBuf::from_iter(&parts[parts.len().saturating_sub(3)..]);
+    last.display().to_string()
+}
+
+/// Replaces a file at once.
+pub(super) fn write(path: &Path, text: &str) -> Result<(), Failure> {
+    let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+    made.and_then(|()| files::write(path, |out| out.write_all(text.as_bytes())))
+        .map_err(|e| Failure::infrastructure(format!("cannot write {}: {e}", path.display())))
+}
+
+/// Returns the moments that were seen, with the attempts to strike there.
+pub(super) fn map(moments: &Coverage) -> Map {
+    let rows = moments.moments.iter().map(|(moment, covered)| {
+        let ways = covered.ways.iter();
+        let ways = ways.map(|(way, tries)| (way.clone(), (tries.struck, tries.not_reached)));
+        (moment.clone(), ways.collect())
+    });
+    rows.collect()
+}
+
+/// Reads all records of a folder of runs, the oldest first. One that cannot be read is skipped with a warning.
+pub(crate) fn read_all(store: &Store, terminal: &Terminal) -> Vec<Record> {
+    let folders = std::fs::read_dir(store.root().join(HUNTS)).into_iter();
+    let paths = folders.flatten().flatten().map(|it| it.path().join(RECORD));
+    let mut records = Vec::new();
+    for path in paths.filter(|path| path.exists()) {
+        match read(&path) {
+            Ok(record) => records.push(record),
+            Err(why) => {
+                let text = format!("⚠ {} is skipped: {why}", path.display());
+                terminal.say(&(reports::escape::inert(&text, 500) + "\n"));
+            }
+        }
+    }
+    records.sort_by(|a, b| a.hunt.id.cmp(&b.hunt.id));
+    records
+}
+
+fn read(path: &Path) -> Result<Record, String> {
+    let bytes = std::fs::read(path).map_err(|e| e.to_string())?;
+    let value: serde_json::Value = serde_json::from_slice(&bytes).map_err(|e| e.to_string())?;
+    if value["schema"] != SCHEMA {
+        return Err(format!("this schism reads only version {SCHEMA} of it"));
+    }
+    let record = Record::deserialize(&value).map_err(|e| e.to_string())?;
+    match is_run_id(&record.hunt.id) && safe_name(&record.hunt.id) == record.hunt.id {
+        true => Ok(record),
+        false => Err("its id is invalid".to_owned()),
+    }
+}
+
+/// Returns the bug with this id, and the name of its system.
+pub(crate) fn find(id: &str, store: &Store, terminal: &Terminal) -> Option<(String, Bug)> {
+    let mut records = read_all(store, terminal).into_iter().rev();
+    records.find_map(|Record { hunt, .. }| {
+        let bug = hunt.bugs.into_iter().find(|bug| bug.id.as_str() == id)?;
+        Some((hunt.system, bug))
+    })
+}
+
+/// Copies records into a folder of runs. Those of one release are also shown together, on a page and in the terminal.
+pub(crate) fn merge(mut new: Vec<Record>, store: &Store, terminal: &Terminal) -> Result<(), Failure> {
+    // Of two copies of a record, the later one counts.
+    let there = read_all(store, terminal);
+    for record in &mut new {
+        let later = |it: &&Record| it.hunt.id == record.hunt.id && it.hunt.seconds > record.hunt.seconds;
+        if let Some(later) = there.iter().find(later) {
+            *record = later.clone();
+        }
+    }
+    new.sort_by(|a, b| (a.hunt.id.cmp(&b.hunt.id)).then(b.hunt.seconds.total_cmp(&a.hunt.seconds)));
+    new.dedup_by(|a, b| a.hunt.id == b.hunt.id);
+    for record in &new {
+        record.write(store, &record.moments)?;
+    }
+    while !new.is_empty() {
+        let mut sum = new.remove(0);
+        let first = sum.clone();
+        let others = Vec::from_iter(new.extract_if(.., |it| it.is_like(&first)));
+        others.iter().for_each(|other| sum.add(other));
+        let hunt = &mut sum.hunt;
+        hunt.clusters.sort_by(|a, b| a.began.total_cmp(&b.began));
+        hunt.shard = Some(format!("merged with {} more", others.len()));
+        // The times of the first hunt stand for all.
+        let page = folder(store, &hunt.id).join("merged.html");
+        let map = map(&sum.moments);
+        write(&page, &hunt.page(&map))?;
+        for bug in hunt.bugs.iter().filter(|b| b.standing != Standing::Documented) {
+            terminal.say(&screen::entry(bug, store.root()));
+        }
+        let (headline, work) = (hunt.headline(), hunt.work(&map));
+        terminal.say(&format!("{headline}: {work}\npage  {}\n", page.display()));
+    }
+    Ok(())
+}

@@ -1,0 +1,134 @@
+//! Shows a hunt: a live line, a line for each cluster and an entry for each bug; and the same as JSON lines.
+
+use std::{
+    path::Path,
+    sync::{Mutex, PoisonError},
+    time::{Duration, Instant},
+};
+
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use reports::{
+    escape::{ascii, inert},
+    hunt::{Bug, Standing},
+};
+use serde_json::{Value, json};
+
+use crate::{
+    args::{Progress, RunArgs},
+    output::terminal::Terminal,
+};
+
+/// How often the progress is printed where it cannot be redrawn.
+const HEARTBEAT: Duration = Duration::from_secs(60);
+
+/// The output of a hunt.
+pub(super) struct Screen {
+    terminal: Terminal,
+    json: bool,
+    quiet: bool,
+    began: Instant,
+    bar: Option<ProgressBar>,
+    /// The time of the last line of progress, if progress is shown as lines.
+    beat: Option<Mutex<Instant>>,
+}
+
+impl Screen {
+    pub(super) fn new(args: &RunArgs, terminal: &Terminal, began: Instant) -> Self {
+        let live = match args.progress {
+            Progress::Auto => terminal.is_live() && !args.quiet && args.verbose == 0,
+            progress => progress == Progress::Live,
+        };
+        let lines = !live && !args.quiet && args.progress != Progress::None;
+        let bar = live.then(|| {
+            let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
+            bar.with_style(ProgressStyle::with_template("{msg}").expect("a constant template"))
+        });
+        Self {
+            terminal: terminal.clone(),
+            json: args.json,
+            quiet: args.quiet,
+            began,
+            bar,
+            beat: lines.then(|| Mutex::new(began)),
+        }
+    }
+
+    /// Shows the progress. Only a terminal gets the lines after the first.
+    pub(super) fn progress(&self, lines: impl FnOnce() -> Vec<String>) {
+        if let Some(bar) = &self.bar {
+            let columns = self.terminal.news_style().columns - 1;
+            let fit = |line: &String| {
+                let line = match self.terminal.err.ascii {
+                    true => ascii(line),
+                    false => line.clone(),
+                };
+                String::from_iter(inert(&line, 500).chars().take(columns))
+            };
+            bar.set_message(Vec::from_iter(lines().iter().map(fit)).join("\n"));
+        } else if let Some(beat) = &self.beat {
+            let mut beat = beat.lock().unwrap_or_else(PoisonError::into_inner);
+            if beat.elapsed() >= HEARTBEAT {
+                *beat = Instant::now();
+                self.note(lines().first().map_or("", String::as_str));
+            }
+        }
+    }
+
+    /// Prints a line, unless the user wants only the findings.
+    pub(super) fn note(&self, line: &str) {
+        if !self.quiet {
+            self.say(&format!("{line}\n"));
+        }
+    }
+
+    /// Prints a message above the live line.
+    pub(super) fn say(&self, text: &str) {
+        self.above(|| self.terminal.say(text));
+    }
+
+    /// Prints an event, if the user wants JSON.
+    pub(super) fn emit(&self, kind: &str, fields: Value) {
+        let seconds = self.began.elapsed().as_millis() as f64 / 1000.0;
+        let mut event = json!({ "v": 1, "t": seconds, "type": kind });
+        if let (true, Some(all), Value::Object(more)) = (self.json, event.as_object_mut(), fields) {
+            all.extend(more);
+            self.above(|| self.terminal.print(&format!("{event}\n")));
+        }
+    }
+
+    /// Removes the live line.
+    pub(super) fn settle(&self) {
+        self.bar.iter().for_each(ProgressBar::finish_and_clear);
+    }
+
+    fn above(&self, print: impl FnOnce()) {
+        match &self.bar {
+            Some(bar) => bar.suspend(print),
+            None => print(),
+        }
+    }
+}
+
+/// Returns the entry of a bug. `runs` is the folder of runs.
+pub(super) fn entry(bug: &Bug, runs: &Path) -> String {
+    let folder = runs.join(&bug.run).display().to_string();
+    let glyph = match bug.standing {
+        Standing::New | Standing::Known => "✗",
+        Standing::Doubtful => "?",
+        Standing::Documented => "·",
+    };
+    let (word, id, title, code) = (bug.standing.word(), &bug.id, &bug.title, &bug.code);
+    let mut lines = vec![format!("{glyph} {word} {id}  {title} [{code}]")];
+    lines.extend(bug.caveat.iter().map(|caveat| format!("    {caveat}")));
+    if matches!(bug.standing, Standing::New | Standing::Doubtful) {
+        lines.push(format!("    {}", bug.explanation));
+        lines.extend(bug.moments.iter().map(|it| format!("    moment  {it}")));
+        lines.push(format!("    rate    {}", bug.rate()));
+        lines.push(format!("    report  {folder}/bug.md"));
+        if bug.recipe.is_some() {
+            lines.push(format!("    repeat  schism repro {folder}/schism.yaml"));
+        }
+        lines.push(format!("    accept  schism accept {id}"));
+    }
+    lines.iter().map(|line| inert(line, 600) + "\n").collect()
+}

@@ -1,0 +1,92 @@
+//! The setups in which a target keeps its promises. Each target declares them itself (`kit::Product::SAFE`).
+
+use std::collections::BTreeMap;
+
+use kit::Version;
+use nemesis::Kind;
+use serde::Deserialize;
+use serde_yaml::Value;
+
+use crate::{exit::Failure, registry::RegisteredTarget};
+
+/// The faults that a setup gets unless it says otherwise, each with the share of the clusters that have it. The other kinds either
+/// break what most systems assume, such as `corrupt` and `clock`, or disturb the whole machine, or add nothing to these.
+const USUAL: [(Kind, f64); 13] = [
+    (Kind::Kill, 0.6),
+    (Kind::LoseUnsynced, 0.5),
+    (Kind::Partition, 0.5),
+    (Kind::Pause, 0.35),
+    (Kind::Disk, 0.35),
+    (Kind::Maintenance, 0.7),
+    (Kind::Upgrade, 0.8),
+    (Kind::Membership, 0.25),
+    (Kind::MoveLeader, 0.2),
+    (Kind::Terminate, 0.15),
+    (Kind::Packets, 0.15),
+    (Kind::CrashLoop, 0.1),
+    (Kind::RollingRestart, 0.1),
+];
+/// The share of the clusters that have a further fault which a setup names.
+const RARE: f64 = 0.1;
+
+/// Options, workloads and faults that are safe together.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Setup {
+    /// The numbers of nodes. Empty means the number that the user gave.
+    pub(super) nodes: Vec<u8>,
+    /// The values that each option may have.
+    pub(super) options: BTreeMap<String, Vec<Value>>,
+    /// The workloads. Empty means all that the target serves.
+    pub(super) workloads: Vec<String>,
+    /// How often the setup is drawn, compared with the others. The default is 1.
+    pub(super) weight: Option<f64>,
+    /// The only kinds of fault, if not empty.
+    only: Vec<Kind>,
+    /// Kinds of fault besides the usual ones.
+    with: Vec<Kind>,
+    /// Kinds of fault that the setup does not withstand, by design.
+    without: Vec<Kind>,
+    /// The first version that withstands a kind of fault.
+    since: BTreeMap<Kind, String>,
+}
+
+impl Setup {
+    /// Returns the setups of a target. One that declares none has a single setup, which changes nothing.
+    pub(super) fn of(target: &RegisteredTarget) -> Result<Vec<Self>, Failure> {
+        match target.safe() {
+            "" => Ok(vec![Self::default()]),
+            text => files::from_yaml(text)
+                .map_err(|e| Failure::usage(format!("the safe setups of {}: {e}", target.name))),
+        }
+    }
+
+    /// Returns the kinds of fault, each with the share of the clusters that should have it. `version` is that of the server, if it
+    /// is known.
+    pub(super) fn faults(&self, version: Option<&str>) -> Vec<(Kind, f64)> {
+        let further = self.with.iter().chain(&self.only);
+        let further = further.filter(|kind| USUAL.iter().all(|(usual, _)| usual != *kind));
+        let all = USUAL.into_iter().chain(further.map(|kind| (*kind, RARE)));
+        let numbers = |text: &str| Version::new(text).numbers();
+        let safe = |kind: &Kind| {
+            let since = self.since.get(kind);
+            (self.only.is_empty() || self.only.contains(kind))
+                && !self.without.contains(kind)
+                && since.is_none_or(|first| version.is_some_and(|it| numbers(it) >= numbers(first)))
+        };
+        all.filter(|(kind, _)| safe(kind)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fault_waits_until_the_version_is_known_to_withstand_it() {
+        let setup: Setup = files::from_yaml("since: { kill: '2.10' }").unwrap();
+        let kills = |version| setup.faults(version).iter().any(|it| it.0 == Kind::Kill);
+        let versions = [None, Some("2.9.10"), Some("server v2.10.0")];
+        assert_eq!(versions.map(kills), [false, false, true]);
+    }
+}

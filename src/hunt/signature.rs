@@ -1,0 +1,75 @@
+//! Tells one failure of a node from another by the line of its log that names the cause, and by the top of its stack trace.
+
+use std::{path::Path, sync::LazyLock};
+
+use regex::Regex;
+
+/// The number of words and of frames that count.
+const WORDS: usize = 24;
+const FRAMES: usize = 2;
+/// The number of lines after the cause in which a stack trace is looked for.
+const REACH: usize = 40;
+/// Words that are part of a date.
+const DATES: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun";
+
+/// A frame of Go or of the JVM, with the name of its function.
+static FRAME: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"^(?:\s+at )?([\w./*()\[\]$<>-]+\.[\w$<>]+)\(.*\)(?: ~?\[.*\])?$";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+/// Functions of a runtime or a logger, which are at the top of unrelated traces.
+static COMMON: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"^(runtime|sync|log|java|jdk|sun|scala)[./]|/zap|capnslog";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+
+/// Returns the words of a line that are the same each time: no numbers, names with numbers, paths or dates.
+pub(super) fn shape(line: &str) -> String {
+    let words = line.split(|c: char| c.is_whitespace() || "\"',=".contains(c));
+    let words = words.filter(|word| !word.contains(|c: char| c.is_ascii_digit() || c == '/'));
+    let words = words.map(|word| word.trim_matches(|c: char| !c.is_alphabetic()));
+    let steady = |word: &&str| word.len() > 1 && !DATES.split(' ').any(|date| date == *word);
+    Vec::from_iter(words.filter(steady).take(WORDS)).join(" ")
+}
+
+/// Returns the top functions of the stack trace that follows the line `cause` in one of the logs in this folder.
+pub(super) fn frames(folder: &Path, cause: &str) -> Vec<String> {
+    let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let logs = files.filter_map(|file| std::fs::read(file.path()).ok());
+    let mut found = logs.map(|log| frames_in(&String::from_utf8_lossy(&log), cause));
+    found.find(|frames| !frames.is_empty()).unwrap_or_default()
+}
+
+fn frames_in(log: &str, cause: &str) -> Vec<String> {
+    let after = log.rsplit_once(cause).map_or("", |(_, after)| after);
+    let lines = after.lines().skip(1).take(REACH);
+    let names = lines.filter_map(|line| Some(FRAME.captures(line)?.get(1)?.as_str()));
+    let own = names.filter(|name| !COMMON.is_match(name)).take(FRAMES);
+    // The path of a Go package may contain a version.
+    own.filter_map(|name| name.rsplit('/').next().map(Into::into))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn repeats_of_a_line_have_one_shape_and_other_lines_have_another() {
+        let one = shape("71:M 26 Dec 2026 12:00:01.5 # Bad file /data/n1/a.aof at offset 17");
+        let again = shape("9:S 02 Jan 2027 01:10:00.0 # Bad file /data/n3/b.aof at offset 4096");
+        assert_eq!(one, "Bad file at offset");
+        assert_eq!(one, again);
+        assert_ne!(one, shape("9:S 02 Jan 2027 01:10:00.0 # Missing file /a"));
+    }
+
+    #[test]
+    fn the_top_frames_are_those_of_the_system() {
+        let go = "panic: nil\n\ngoroutine 1 [running]:\nruntime.gopanic({0x1})\n\t/go/panic.go:1 +0x1\n\
+                  example.org/db/v3/store.(*Tx).Commit(0x0)\n\t/a.go:2\nmain.run(...)\nmain.main()\n";
+        assert_eq!(frames_in(go, "panic: nil"), ["store.(*Tx).Commit", "main.run"]);
+        let java = "java.io.EOFException\n\tat java.base/java.io.Data.readInt(Data.java:3)\n\tat org.db.Log.open(Log.java:9)\n";
+        assert_eq!(frames_in(java, "java.io.EOFException"), ["org.db.Log.open"]);
+        assert_eq!(frames_in(go, "another cause"), [""; 0]);
+    }
+}

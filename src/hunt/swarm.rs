@@ -1,0 +1,551 @@
+//! Draws the configuration of each cluster. Clusters differ on purpose, and each leaves many features out: a feature that is always
+//! on hides the bugs that need its absence (Groce et al., "Swarm testing", 2012). What the user has set is never drawn.
+
+use std::{path::PathBuf, time::Duration};
+
+use control::Node;
+use generator::Seed;
+use kit::Deployment;
+use nemesis::{Kind, Time};
+use serde_json::json;
+use serde_yaml::Value;
+
+use super::{
+    deck::{Deck, name},
+    setup::Setup,
+};
+use crate::{
+    config::{Config, LabChoice, Layers, NodeSource, Origin},
+    exit::Failure,
+    registry::{self, RegisteredTarget, TargetKind},
+    run::survey::{Abilities, Survey},
+    subject,
+};
+
+/// The origin of every value that a hunt sets.
+pub(super) const HUNT: Origin = Origin::Flag("schism hunt");
+/// The name under which the deck counts workloads.
+pub(super) const WORKLOAD: &str = "workload";
+/// The number of draws that the target may refuse in a row.
+const PATIENCE: usize = 100;
+/// The share of a search's episodes that strike at a random time.
+const BLIND: f64 = 0.2;
+
+const RATES: &[(&str, f64)] = &[
+    ("30/s", 1.0),
+    ("200/s", 2.0),
+    ("1000/s", 2.0),
+    ("unlimited", 1.5),
+];
+const CLIENTS: &[(&str, f64)] = &[("2n", 1.0), ("4n", 2.0), ("24", 1.0)];
+const AIMS: &[(&str, f64)] = &[
+    ("one", 2.0),
+    ("leader", 2.0),
+    ("majority", 1.0),
+    ("all", 1.5),
+];
+
+/// How a cluster is put under stress.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Manner {
+    /// Faults strike at the moments that were tried least.
+    Search,
+    /// Faults strike at random times.
+    Blind,
+    /// There are no faults, but many clients contend for few keys.
+    Contention,
+}
+
+/// The configurations that a hunt may try.
+pub(super) struct Swarm {
+    /// What the user has set.
+    pub(super) layers: Layers,
+    pub(super) config: Config,
+    target: &'static RegisteredTarget,
+    setups: Vec<Setup>,
+    survey: Survey,
+    /// The file with the moments that were tried, unless faults strike only at random times.
+    memory: Option<PathBuf>,
+}
+
+/// What a hunt knows when it draws a cluster.
+pub(super) struct Situation<'a> {
+    /// The version of the server, if a run has reported it.
+    pub(super) version: Option<&'a str>,
+    /// The moments of known bugs.
+    pub(super) avoid: &'a [String],
+    /// The time that a run usually takes besides its workload.
+    pub(super) overhead: Duration,
+    /// The longest time for a workload.
+    pub(super) longest: Duration,
+}
+
+/// A cluster to run.
+pub(super) struct Plan {
+    pub(super) layers: Layers,
+    pub(super) seed: Seed,
+    pub(super) workload: &'static str,
+    pub(super) nodes: usize,
+    /// The cluster in a few words.
+    pub(super) what: String,
+    /// The options of the target that were drawn.
+    pub(super) options: Vec<String>,
+}
+
+impl Swarm {
+    /// Returns the swarm around what the user has set.
+    pub(super) fn new(layers: Layers, memory: Option<PathBuf>) -> Result<Self, Failure> {
+        let config = Config::of(&layers)?;
+        let adapter = &config.target.adapter;
+        let target =
+            registry::find(adapter).ok_or_else(|| Failure::usage(registry::unknown(adapter)))?;
+        let setups = match config.source {
+            NodeSource::Machines => Setup::of(target)?,
+            _ => vec![Setup::default()],
+        };
+        Ok(Self {
+            layers,
+            config,
+            target,
+            setups,
+            survey: Survey::default(),
+            memory,
+        })
+    }
+
+    /// Returns the configuration of the cluster to survey: the largest that the target accepts.
+    pub(super) fn to_survey(&self) -> Result<Layers, Failure> {
+        let mut layers = self.layers.clone();
+        if let Some(LabChoice::Nodes(most)) = self.config.cluster.lab {
+            let mut counts = (1..=most).rev();
+            let fits = counts.find(|n| self.abilities(&self.config, usize::from(*n)).is_ok());
+            layers.set("cluster.lab", fits.unwrap_or(most).into(), HUNT)?;
+        }
+        Ok(layers)
+    }
+
+    /// Takes note of what is possible. From now on, `latest` and the like stand for the releases that were fetched.
+    pub(super) fn learn(&mut self, survey: Survey) -> Result<(), Failure> {
+        for (option, version) in &survey.releases {
+            let path = format!("target.{option}");
+            self.layers.set(&path, version.as_str().into(), HUNT)?;
+        }
+        self.config = Config::of(&self.layers)?;
+        self.survey = survey;
+        Ok(())
+    }
+
+    /// Returns the version or the build that was chosen for the server, if any.
+    pub(super) fn release(&self, option: &str) -> Option<&str> {
+        let chosen = self.config.target.options.get(option)?.as_str();
+        chosen.filter(|text| !text.is_empty())
+    }
+
+    /// Draws the next cluster.
+    pub(super) fn draw(&self, deck: &mut Deck, now: &Situation<'_>) -> Result<Plan, Failure> {
+        let mut drawn = self.attempt(deck, now);
+        for _ in 1..PATIENCE {
+            drawn = drawn.or_else(|_| self.attempt(deck, now));
+        }
+        drawn
+    }
+
+    fn attempt(&self, deck: &mut Deck, now: &Situation<'_>) -> Result<Plan, Failure> {
+        let mut layers = self.layers.clone();
+        let (setup, nodes) = self.setup(deck)?;
+        if let Some(LabChoice::Nodes(_)) = self.config.cluster.lab {
+            layers.set("cluster.lab", nodes.into(), HUNT)?;
+        }
+        let mut options = Vec::new();
+        for (option, values) in &setup.options {
+            let path = format!("target.{option}");
+            if let Some(value) = deck.one(&path, values).filter(|_| self.is_free(&path)) {
+                layers.set(&path, value, HUNT)?;
+                options.push(option.clone());
+            }
+        }
+        self.tiny(deck, &mut layers)?;
+        let abilities = self.abilities(&layers.config()?, nodes)?;
+        self.workload(deck, setup, &abilities, &mut layers)?;
+        let asked = self.config.faults.kinds();
+        if !self.is_free("faults") && nodes == 1 && asked.iter().any(needs_peers) {
+            return Err(Failure::usage("these faults need more than one node"));
+        }
+        let version = self.release("version").or(now.version);
+        let mut kinds = setup.faults(version);
+        kinds.retain(|(kind, _)| self.is_possible(*kind, nodes, &abilities));
+        let manner = self.manner(deck, !kinds.is_empty());
+        let flat_out = self.load(deck, manner, &mut layers)?;
+        let seconds = match manner {
+            Manner::Contention => 10,
+            _ if flat_out => 20,
+            Manner::Search | Manner::Blind => 40,
+        };
+        // A system that starts slowly keeps its cluster for longer.
+        let time = Duration::from_secs(seconds).max(now.overhead * if flat_out { 1 } else { 2 });
+        let time = time.min(Duration::from_secs(180)).min(now.longest);
+        let time = Time(Duration::from_secs(time.as_secs().max(2)));
+        self.put(&mut layers, "run.time", time.to_string())?;
+        self.put(&mut layers, "run.fail_fast", true)?;
+        let faults = match manner {
+            Manner::Contention => json!("none"),
+            _ => self.faults(deck, &kinds, nodes, &abilities),
+        };
+        self.put(&mut layers, "faults", faults)?;
+        match manner {
+            Manner::Search => {
+                let search = json!({ "memory": self.memory, "blind": BLIND, "avoid": now.avoid });
+                self.put(&mut layers, "schedule", json!({ "search": search }))?;
+            }
+            Manner::Blind => {
+                let schedule = deck.word("schedule", &[("overlapping", 2.0), ("mix", 1.0)]);
+                self.put(&mut layers, "schedule", schedule)?;
+            }
+            Manner::Contention => {}
+        }
+        let config = Config::of(&layers)?;
+        Ok(Plan {
+            what: what(&config, nodes, manner),
+            workload: config.workload.0,
+            seed: deck.seed(),
+            layers,
+            nodes,
+            options,
+        })
+    }
+
+    /// Returns true if neither the user nor the target has set this value. The target's default workload is only a suggestion.
+    fn is_free(&self, path: &str) -> bool {
+        let mut defaults = self.target.run_defaults().iter();
+        !self.layers.is_set(path) && (path == WORKLOAD || defaults.all(|(set, _)| *set != path))
+    }
+
+    /// Sets a value if it is free.
+    fn put(
+        &self,
+        layers: &mut Layers,
+        path: &str,
+        value: impl serde::Serialize,
+    ) -> Result<(), Failure> {
+        let value = serde_yaml::to_value(value).map_err(|e| Failure::usage(e.to_string()))?;
+        match self.is_free(path) {
+            true => layers.set(path, value, HUNT),
+            false => Ok(()),
+        }
+    }
+
+    /// Draws a setup and a number of nodes. Setups that agree with the user's settings come first.
+    fn setup(&self, deck: &mut Deck) -> Result<(&Setup, usize), Failure> {
+        let sizes = match self.config.cluster.lab {
+            Some(LabChoice::Nodes(most)) => 1..=usize::from(most),
+            _ => self.survey.nodes..=self.survey.nodes,
+        };
+        let mut all = Vec::new();
+        for (number, setup) in self.setups.iter().enumerate() {
+            let counts = setup.nodes.iter().map(|n| usize::from(*n));
+            let counts = Vec::from_iter(counts.filter(|n| sizes.contains(n)));
+            let conflicts = self.conflicts(setup);
+            if counts.is_empty() {
+                // Any cluster is more like a setup for several nodes than like one for a single server.
+                let alone = setup.nodes == [1];
+                all.push(((alone, conflicts, true), number, *sizes.end()));
+            }
+            all.extend(counts.iter().map(|n| ((false, conflicts, false), number, *n)));
+        }
+        let best = all.iter().map(|(distance, ..)| *distance).min();
+        all.retain(|(distance, ..)| Some(*distance) == best);
+        let named = all.iter().map(|(_, number, nodes)| {
+            let size = if *nodes == 3 { 2.0 } else { 1.0 };
+            let weight = self.setups[*number].weight.unwrap_or(1.0) * size;
+            (format!("{number} on {nodes}"), weight)
+        });
+        let at = deck.position("setup", named);
+        let none = || Failure::usage(format!("{} has no safe setup", self.target.name));
+        let (_, number, nodes) = all[at.ok_or_else(none)?];
+        Ok((&self.setups[number], nodes))
+    }
+
+    /// Returns how many of the user's settings a setup does not allow.
+    fn conflicts(&self, setup: &Setup) -> usize {
+        let options = setup.options.iter().filter(|(option, values)| {
+            let set = self.config.target.options.get(option.as_str());
+            !self.is_free(&format!("target.{option}")) && set.is_some_and(|it| !values.contains(it))
+        });
+        let workload = !self.is_free(WORKLOAD) && !allows(setup, self.config.workload.0);
+        options.count() + usize::from(workload)
+    }
+
+    /// Returns what the system can do with these options on so many nodes.
+    fn abilities(&self, config: &Config, nodes: usize) -> Result<Abilities, Failure> {
+        let nodes = (1..=nodes).map(|n| Node::new(format!("n{n}"), format!("n{n}")));
+        let nodes = Vec::from_iter(nodes);
+        let deployed =
+            self.target.kind == TargetKind::Product && config.source == NodeSource::Machines;
+        let service = deployed.then(|| self.target.service(&config.target.options, nodes.clone()));
+        match service.flatten() {
+            Some(service) => Ok(Abilities::of(&service?, &nodes)),
+            None => Ok(self.survey.abilities.clone()),
+        }
+    }
+
+    /// Gives the server all, some or none of its tiny values.
+    fn tiny(&self, deck: &mut Deck, layers: &mut Layers) -> Result<(), Failure> {
+        let tiny = self.target.software().map_or(&[][..], |it| it.tiny);
+        let ours = self.config.source == NodeSource::Machines;
+        if tiny.is_empty() || !ours || !self.is_free("target.tiny") {
+            return Ok(());
+        }
+        match deck.word("tiny", &[("all", 4.0), ("some", 2.0), ("none", 1.0)]) {
+            "all" => layers.set("target.tiny", true.into(), HUNT)?,
+            "some" => {
+                let own: Deployment = self.target.options(&self.config.target.options)?;
+                for tiny in deck.some(tiny) {
+                    if !own.settings.contains_key(tiny.name) {
+                        let path = format!("target.settings.{}", tiny.name);
+                        layers.set(&path, tiny.value.into(), HUNT)?;
+                    }
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn workload(
+        &self,
+        deck: &mut Deck,
+        setup: &Setup,
+        abilities: &Abilities,
+        layers: &mut Layers,
+    ) -> Result<(), Failure> {
+        let mut served = abilities.workloads.clone();
+        served.retain(|name| match self.is_free(WORKLOAD) {
+            true => allows(setup, name),
+            false => name == self.config.workload.0,
+        });
+        let workload = deck.one(WORKLOAD, &served).ok_or_else(|| {
+            Failure::usage(format!(
+                "{} does not serve the workload {}; it serves {}",
+                registry::name_of(&self.config.target.adapter),
+                self.config.workload.0,
+                abilities.workloads.join(", ")
+            ))
+        })?;
+        self.put(layers, WORKLOAD, workload)
+    }
+
+    fn is_possible(&self, kind: Kind, nodes: usize, abilities: &Abilities) -> bool {
+        let offered = |by: &Abilities| by.operations.get(&kind).copied();
+        // The survey says nothing about an operation that only other options offer.
+        let allowed =
+            self.survey.faults.contains(&kind) || offered(&self.survey.abilities) == Some(false);
+        allowed && offered(abilities) != Some(false) && (nodes > 1 || !needs_peers(&kind))
+    }
+
+    fn manner(&self, deck: &mut Deck, has_faults: bool) -> Manner {
+        let scheduled = !self.is_free("schedule");
+        let (calm, faulty) = match self.is_free("faults") && !scheduled {
+            true => (true, has_faults),
+            false => {
+                let none = self.config.faults.0.is_empty();
+                (none, !none)
+            }
+        };
+        let searches = self.memory.is_some() && !scheduled;
+        let all = [
+            (Manner::Search, 4.0, faulty && searches),
+            (Manner::Blind, if searches { 1.0 } else { 5.0 }, faulty),
+            (Manner::Contention, 2.0, calm),
+        ];
+        let all = Vec::from_iter(all.into_iter().filter(|(.., possible)| *possible));
+        let named = all.iter().map(|(it, weight, _)| (format!("{it:?}"), *weight));
+        let at = deck.position("manner", named);
+        at.map_or(Manner::Contention, |at| all[at].0)
+    }
+
+    /// Draws the rate, the clients and the sizes of the workload. Returns true if the rate is unlimited.
+    fn load(&self, deck: &mut Deck, manner: Manner, layers: &mut Layers) -> Result<bool, Failure> {
+        let contends = manner == Manner::Contention;
+        let (rate, clients) = match contends {
+            true => ("unlimited", deck.word("crowd", &[("12", 1.0), ("24", 2.0)])),
+            false => (deck.word("rate", RATES), deck.word("clients", CLIENTS)),
+        };
+        self.put(layers, "run.rate", rate)?;
+        self.put(layers, "run.concurrency", clients)?;
+        let config = layers.config()?;
+        let name = config.workload.0;
+        let workload = subject::named(name)?.workload;
+        let Some((workload, settings)) = workload.zip(config.workloads.of(config.workload)) else {
+            return Ok(false);
+        };
+        let settings = workload.settings.to_yaml(&settings);
+        let usual = |setting: &str| settings.get(setting).and_then(Value::as_u64);
+        let mut sizes = Vec::new();
+        for setting in ["keys", "accounts"] {
+            sizes.extend(usual(setting).map(|n| match contends {
+                true => (setting, vec![n.div_ceil(2).max(2)]),
+                false => (setting, vec![n.div_ceil(2).max(2), n, n * 4]),
+            }));
+        }
+        // Transactions conflict most on keys that are new, so some clusters replace their keys after a few writes.
+        if let Some((steps, writes)) = usual("steps").zip(usual("writes")) {
+            sizes.push(("steps", vec![steps, steps * 2]));
+            sizes.push(("writes", vec![4, if contends { 8 } else { writes }]));
+        }
+        for (setting, values) in sizes {
+            let path = format!("workloads.{name}.{setting}");
+            let value = deck.one(&path, &values);
+            self.put(layers, &path, value)?;
+        }
+        Ok(config.run.rate == crate::config::Rate::Unlimited)
+    }
+
+    /// Draws some of these kinds of fault, with their aim and their density.
+    fn faults(
+        &self,
+        deck: &mut Deck,
+        kinds: &[(Kind, f64)],
+        nodes: usize,
+        abilities: &Abilities,
+    ) -> serde_json::Value {
+        // One kind is certain, so that each has its turn soon. Chores alone would test little.
+        let strikes = |kind: Kind| kind != Kind::Maintenance || kinds.len() == 1;
+        let striking = Vec::from_iter(kinds.iter().filter(|(kind, _)| strikes(*kind)));
+        let named = striking.iter().map(|(kind, share)| (kind.word(), *share));
+        let certain = deck.position("fault", named).map(|at| striking[at].0);
+        let mut aims = AIMS.to_vec();
+        aims.retain(|(aim, _)| *aim != "leader" || abilities.leader);
+        let aim = match nodes {
+            1 => "one",
+            _ => deck.word("aim", &aims),
+        };
+        let paces = [("dense", 2.0), ("medium", 2.0), ("long", 1.0)];
+        let (every, lasting) = match deck.word("density", &paces) {
+            "dense" => (2, "100ms..800ms"),
+            "medium" => (5, "1s..3s"),
+            _ => (12, "4s..9s"),
+        };
+        // A system that restarts slowly needs longer rests, or it would never serve.
+        let restart = self.target.software().map(|it| it.restarts_within.as_secs());
+        let every = every + restart.unwrap_or_default().saturating_sub(3);
+        let mut faults = serde_json::Map::new();
+        for (kind, share) in kinds {
+            if Some(*kind) != certain && !deck.chance(*share) {
+                continue;
+            }
+            let mut fault = json!({ "every": format!("{every}s"), "for": lasting });
+            match kind {
+                Kind::Kill | Kind::Pause | Kind::Terminate => fault["at"] = json!(aim),
+                Kind::LoseUnsynced => {
+                    fault["at"] = json!(aim);
+                    fault["survive"] = json!(["none", "prefix", "torn"]);
+                }
+                Kind::Partition if aim == "one" || aim == "leader" => fault["at"] = json!(aim),
+                Kind::Maintenance => {
+                    fault = json!({ "every": "3s", "for": "200ms" });
+                    if deck.chance(0.5) {
+                        fault["chore"] = json!(deck.some(&Vec::from_iter(&abilities.chores)));
+                    }
+                }
+                // These take several steps, each of which needs time.
+                Kind::Upgrade | Kind::Membership | Kind::RollingRestart | Kind::CrashLoop => {
+                    fault = json!({ "every": format!("{}s", every.max(10)), "for": "3s..5s" });
+                }
+                _ => {}
+            }
+            faults.insert(kind.word().to_owned(), fault);
+        }
+        faults.into()
+    }
+}
+
+fn needs_peers(kind: &Kind) -> bool {
+    use Kind::{Membership, MoveLeader, Packets, Partition, Wan};
+    matches!(kind, Partition | Packets | Wan | MoveLeader | Membership)
+}
+
+fn allows(setup: &Setup, workload: &str) -> bool {
+    setup.workloads.is_empty() || setup.workloads.iter().any(|it| it == workload)
+}
+
+/// Describes a cluster: `register-etcd, 3 nodes, 200/s, tiny, kill+partition at moments`.
+fn what(config: &Config, nodes: usize, manner: Manner) -> String {
+    let mut parts = vec![
+        config.case_name(),
+        format!("{nodes} node{}", if nodes == 1 { "" } else { "s" }),
+        config.run.rate.to_string(),
+    ];
+    let tiny = config.target.options.get("tiny");
+    parts.extend(tiny.filter(|it| name(it) == "true").map(|_| "tiny".into()));
+    parts.push(match manner {
+        Manner::Search => format!("{} at moments", config.faults.name()),
+        Manner::Blind => config.faults.name(),
+        Manner::Contention => "no faults".to_owned(),
+    });
+    parts.join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::hunt::deck::Drawn;
+
+    fn plans(target: &str, set: &[(&str, Value)], count: usize) -> (Swarm, Vec<Plan>) {
+        let mut layers = Layers::defaults();
+        let first = [("target.adapter", target.into()), ("cluster.lab", 3.into())];
+        for (path, value) in first.iter().chain(set) {
+            layers.set(path, value.clone(), HUNT).unwrap();
+        }
+        let mut swarm = Swarm::new(layers, Some("memory.json".into())).unwrap();
+        let survey = Survey {
+            faults: Kind::ALL.to_vec(),
+            ..Survey::default()
+        };
+        swarm.learn(survey).unwrap();
+        let now = Situation {
+            version: Some("1000"),
+            avoid: &[],
+            overhead: Duration::ZERO,
+            longest: Duration::from_secs(60),
+        };
+        let mut deck = Deck::new(Seed(7), Drawn::new());
+        let plans = (0..count).map(|_| swarm.attempt(&mut deck, &now));
+        let plans = plans.map(|plan| plan.unwrap_or_else(|e| panic!("{target}: {e}")));
+        let plans = plans.collect();
+        (swarm, plans)
+    }
+
+    /// A caveat without conditions means that the options alone break a promise.
+    #[test]
+    fn every_declared_setup_is_accepted_and_breaks_no_promise_by_itself() {
+        for target in registry::targets().iter().filter(|t| !t.safe().is_empty()) {
+            for plan in plans(target.name, &[], 60).1 {
+                let options = plan.layers.config().unwrap().target.options;
+                let nodes = (0..plan.nodes).map(|n| Node::new(format!("n{n}"), "host"));
+                let service = target.service(&options, nodes.collect()).unwrap().unwrap();
+                for caveat in service.explanations() {
+                    let loses = caveat.explains.iter().any(|code| code == "lost-update");
+                    let always = caveat.after.is_empty() && caveat.before.is_none();
+                    assert!(!(loses && always), "{}: {}", plan.what, caveat.text);
+                }
+            }
+        }
+    }
+
+    #[cfg(feature = "etcd")]
+    #[test]
+    fn what_the_user_sets_stays_even_if_it_is_the_default_and_all_else_varies() {
+        let set = [("run.rate", "1000/s".into()), ("target.tiny", false.into())];
+        let (_, plans) = plans("etcd", &set, 30);
+        let configs = Vec::from_iter(plans.iter().map(|plan| plan.layers.config().unwrap()));
+        let values = |of: fn(&Config) -> String| BTreeSet::from_iter(configs.iter().map(of));
+        assert_eq!(values(|c| c.run.rate.to_string()), ["1000/s".into()].into());
+        assert_eq!(values(|c| name(&c.target.options["tiny"])).len(), 1);
+        assert!(values(|c| c.workload.0.to_owned()).len() >= 7);
+        assert!(values(|c| c.faults.name()).contains("none"));
+        let nodes = BTreeSet::from_iter(plans.iter().map(|plan| plan.nodes));
+        assert_eq!(nodes, [1, 3].into());
+    }
+}

@@ -1,0 +1,211 @@
+//! Keeps count of what a hunt has tried and found. This module starts no process and writes no file.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use checkers::health::{NO_RECOVERY, DIVERGED};
+use chrono::NaiveDate;
+use nemesis::Coverage;
+use reports::{
+    across::{Baseline, Ending},
+    hunt::{Bug, Cluster, Standing},
+};
+
+use super::{
+    deck::Deck,
+    outcome::{Outcome, Symptom},
+    record::{Record, path_of},
+    swarm::{Plan, WORKLOAD},
+};
+use crate::exit::Exit;
+
+/// The number of rounds that a workload sits out after it has shown something old.
+const PUT_OFF: u64 = 2;
+/// The number of times that a bug is examined before it counts as one that does not repeat.
+const CHANCES: u64 = 2;
+/// The number of runs without a verdict, and of broken runs, that are kept.
+const EXAMPLES: usize = 3;
+
+/// The state of a hunt.
+pub(super) struct Tally {
+    pub(super) record: Record,
+    pub(super) deck: Deck,
+    /// The moments of this hunt and of the earlier ones.
+    pub(super) memory: Coverage,
+    /// The time that a run usually takes besides its workload.
+    pub(super) overhead: Duration,
+    baseline: Baseline,
+    today: NaiveDate,
+    /// The moments of the bugs of earlier hunts that the baseline accepts.
+    accepted: Vec<String>,
+    /// The moments that came right before each bug, by its position.
+    suspects: BTreeSet<(usize, String)>,
+}
+
+/// A symptom, filed under a bug.
+pub(super) struct Filed {
+    /// The position of the bug.
+    pub(super) bug: usize,
+    /// Whether the bug should be repeated from this run.
+    pub(super) examine: bool,
+}
+
+impl Tally {
+    /// Continues after these earlier hunts of the same release.
+    pub(super) fn new(
+        record: Record,
+        seed: generator::Seed,
+        earlier: &[Record],
+        (baseline, today): (Baseline, NaiveDate),
+    ) -> Self {
+        let mut sum = record.clone();
+        earlier.iter().for_each(|other| sum.add(other));
+        let bugs = earlier.iter().flat_map(|other| &other.hunt.bugs);
+        let accepted = bugs.filter(|bug| baseline.standing(&bug.id, today, None).is_known());
+        Self {
+            accepted: accepted.flat_map(|bug| bug.moments.clone()).collect(),
+            deck: Deck::new(seed, sum.drawn),
+            memory: sum.moments,
+            overhead: Duration::ZERO,
+            suspects: BTreeSet::new(),
+            record,
+            baseline,
+            today,
+        }
+    }
+
+    /// Returns the moments at which a fault would only show a bug again. A bug of an earlier hunt is looked for again until the
+    /// baseline accepts it, so that a hunt does not pass merely because another has failed.
+    pub(super) fn avoid(&self) -> Vec<String> {
+        let found = self.record.hunt.bugs.iter().flat_map(|bug| &bug.moments);
+        let all = BTreeSet::from_iter(found.chain(&self.accepted));
+        all.into_iter().cloned().collect()
+    }
+
+    /// Counts a run that began at this second of the hunt. Returns where each of its symptoms was filed, and whether its folder is
+    /// worth keeping.
+    pub(super) fn add(&mut self, plan: &Plan, began: f64, outcome: &Outcome) -> (Vec<Filed>, bool) {
+        let hunt = &mut self.record.hunt;
+        hunt.version = hunt.version.take().or(outcome.version.clone());
+        for (moment, covered) in &outcome.moments.moments {
+            if !self.memory.moments.contains_key(moment) {
+                hunt.discoveries.push(began + covered.first.as_secs_f64());
+            }
+        }
+        self.memory.merge(&outcome.moments);
+        self.record.moments.merge(&outcome.moments);
+        if outcome.verdict == Ending::Pass {
+            let overhead = outcome.took.saturating_sub(outcome.worked);
+            self.overhead = match self.overhead.is_zero() {
+                true => overhead,
+                false => (self.overhead + overhead) / 2,
+            };
+        }
+        if outcome.is_interrupted() && outcome.symptoms.is_empty() {
+            return (Vec::new(), false);
+        }
+        let (symptoms, ended) = (outcome.symptoms.iter(), began + outcome.took.as_secs_f64());
+        let filed = Vec::from_iter(symptoms.map(|it| self.file(it, plan, ended, outcome)));
+        let hunt = &mut self.record.hunt;
+        let keep = match outcome.verdict {
+            Ending::Pass => false,
+            Ending::Fail => (filed.iter()).any(|it| it.examine || hunt.bugs[it.bug].seen == 1),
+            // The folder has the report of a bug in schism.
+            _ if outcome.exit == Exit::Bug.code() => true,
+            verdict => hunt.clusters.iter().filter(|it| it.verdict == verdict).count() < EXAMPLES,
+        };
+        hunt.clusters.push(Cluster {
+            began,
+            seconds: outcome.took.as_secs_f64(),
+            what: plan.what.clone(),
+            verdict: outcome.verdict,
+            why: outcome.why.clone(),
+            faults: outcome.faults,
+            run: outcome.dir.as_ref().filter(|_| keep).map(path_of),
+        });
+        (filed, keep)
+    }
+
+    fn file(&mut self, symptom: &Symptom, plan: &Plan, now: f64, outcome: &Outcome) -> Filed {
+        let standing = self.standing(symptom, outcome);
+        let bugs = &mut self.record.hunt.bugs;
+        let same = |bug: &Bug| bug.also.contains(&symptom.id) || symptom.ids().any(|id| *id == bug.id);
+        // What the baseline accepts must not swallow what it does not.
+        let alike = |bug: &Bug| (bug.standing == Standing::Known) == (standing == Standing::Known);
+        let at = bugs.iter().position(|bug| same(bug) && alike(bug));
+        let at = at.unwrap_or(bugs.len());
+        if at == bugs.len() {
+            bugs.push(Bug {
+                id: symptom.id.clone(),
+                also: Vec::new(),
+                standing,
+                code: symptom.finding.code.clone(),
+                title: symptom.finding.title.clone(),
+                explanation: symptom.finding.explanation.clone(),
+                caveat: symptom.caveat.clone(),
+                cluster: plan.what.clone(),
+                first: now,
+                seen: 0,
+                tries: 0,
+                hits: 0,
+                moments: Vec::new(),
+                run: outcome.dir.as_ref().map(path_of).unwrap_or_default(),
+                recipe: None,
+            });
+        }
+        let bug = &mut bugs[at];
+        bug.seen += 1;
+        for id in symptom.ids() {
+            if *id != bug.id && !bug.also.contains(id) {
+                bug.also.push(id.clone());
+            }
+        }
+        let is_open = matches!(bug.standing, Standing::New | Standing::Doubtful);
+        if symptom.is_in_history() && (bug.seen > 1 || !is_open) {
+            self.deck.put_off(WORKLOAD, plan.workload, PUT_OFF);
+        }
+        // The last episode may be innocent, so its moments are blamed only the second time. Lost or different data shows too late to
+        // blame any episode.
+        let is_prompt = !symptom.is_in_history() && symptom.finding.code != DIVERGED;
+        let episode = outcome.moments.episode_before(symptom.finding.until);
+        for moment in episode.iter().filter(|_| is_prompt).flat_map(|it| &it.moments) {
+            if !self.suspects.insert((at, moment.clone())) && !bug.moments.contains(moment) {
+                bug.moments.push(moment.clone());
+            }
+        }
+        Filed {
+            bug: at,
+            examine: is_open && bug.hits == 0 && bug.seen <= CHANCES,
+        }
+    }
+
+    fn standing(&self, symptom: &Symptom, outcome: &Outcome) -> Standing {
+        let accepted = self.baseline.standing(&symptom.id, self.today, None);
+        if symptom.caveat.is_some() {
+            Standing::Documented
+        } else if accepted.is_known() || outcome.exit == Exit::Pass.code() {
+            // A run that fails but exits with 0 has found its findings in the baseline.
+            Standing::Known
+        } else if symptom.finding.code == NO_RECOVERY {
+            Standing::Doubtful
+        } else {
+            Standing::New
+        }
+    }
+
+    /// Returns the exit code for what was found. A pass needs a verdict on at least half of the clusters.
+    pub(super) fn conclude(&self) -> Exit {
+        let hunt = &self.record.hunt;
+        let count = |verdict| hunt.clusters.iter().filter(|it| it.verdict == verdict).count();
+        let (broken, unknown) = (count(Ending::Error), count(Ending::Unknown));
+        let is_thin = hunt.clusters.is_empty() || 2 * (broken + unknown) > hunt.clusters.len();
+        if hunt.count(Standing::New) > 0 {
+            Exit::Fail
+        } else if is_thin && broken > unknown {
+            Exit::Infrastructure
+        } else if is_thin || hunt.count(Standing::Doubtful) > 0 {
+            Exit::Unknown
+        } else {
+            Exit::Pass
+        }
+    }
+}

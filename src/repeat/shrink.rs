@@ -1,0 +1,437 @@
+//! Searches for the smallest run that still shows a violation.
+//!
+//! A faulty system fails only with some probability. So the search runs each smaller configuration (a candidate) several times;
+//! each of these runs is a try. A candidate is kept if it shows the violation at least half as often as the original configuration.
+//!
+//! The search starts with the faults. It first drops all faults that were not active when the violation happened. Then it drops
+//! half of the remaining faults at a time, and finally single faults (see `smallest`). Each try ends shortly after its last fault
+//! is healed. The search keeps the directory of one try that shows the violation, and deletes the directories of the other tries.
+
+use std::time::{Duration, Instant};
+
+use history::Nanos;
+use kit::Deployment;
+use nemesis::{Line, Time};
+use runner::store::RunDir;
+
+use super::{
+    delta_debugging::smallest,
+    rate::Rate,
+    replay::{Replay, Tried},
+};
+use crate::{
+    config::Config, exit::Failure, output::terminal::Terminal, registry, results::index, subject,
+};
+
+/// How long a run continues after its last fault is healed.
+const MARGIN: Duration = Duration::from_secs(2);
+/// The number of consecutive broken tries that ends the search. A try is broken if it ends with an error instead of a verdict.
+const PATIENCE: u32 = 3;
+/// How long a run lasts before an episode that is tried alone.
+const WARM_UP: Duration = Duration::from_secs(3);
+/// The greatest number of faults in an episode.
+const EPISODE: usize = 3;
+
+/// The reason for ending the search early.
+pub(crate) enum Stop {
+    /// The time limit is reached.
+    Budget,
+    /// The user stopped the search.
+    Interrupted,
+    /// An error occurred.
+    Failed(Failure),
+}
+
+impl From<Failure> for Stop {
+    fn from(failure: Failure) -> Self {
+        Self::Failed(failure)
+    }
+}
+
+/// A function that makes one try.
+type Attempt<'a> = dyn Fn(&Replay) -> Result<Tried, Failure> + 'a;
+
+/// The state of a search.
+pub(crate) struct Search<'a> {
+    terminal: &'a Terminal,
+    attempt: &'a Attempt<'a>,
+    deadline: Instant,
+    /// The maximum number of tries for each candidate.
+    tries: u32,
+    /// How many tries must show the violation for a candidate to be kept.
+    needed: u32,
+    /// The duration of the longest try so far.
+    longest: Duration,
+    /// The number of tries so far that were judged.
+    pub(crate) made: u32,
+    /// The result so far.
+    pub(crate) best: Option<Best>,
+}
+
+/// The smallest run so far that shows the violation.
+pub(crate) struct Best {
+    /// The run.
+    pub(crate) replay: Replay,
+    /// How often it showed the violation.
+    pub(crate) rate: Rate,
+    /// The directory of a try that showed the violation.
+    pub(crate) shown: RunDir,
+}
+
+/// When the tries of a candidate end.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Until {
+    /// As soon as it is clear whether the candidate is kept.
+    Decided,
+    /// After all tries, which gives a rate.
+    Measured,
+    /// After all tries, unless the first two show nothing.
+    Hopeless,
+}
+
+impl<'a> Search<'a> {
+    /// Prepares a search that tries each candidate at most `tries` times, and starts no try that would end after `deadline`.
+    pub(crate) fn new(
+        terminal: &'a Terminal,
+        attempt: &'a Attempt<'a>,
+        tries: u32,
+        deadline: Instant,
+    ) -> Self {
+        Self {
+            terminal,
+            attempt,
+            deadline,
+            tries,
+            needed: 1,
+            longest: Duration::ZERO,
+            made: 0,
+            best: None,
+        }
+    }
+
+    /// Measures how often the whole run shows the violation, and then makes the run smaller.
+    pub(crate) fn shrink(&mut self, whole: &Replay) -> Result<(), Stop> {
+        if self.test(whole.clone(), "the whole run", Until::Measured)? {
+            self.reduce(whole, whole.script()?, &[])?;
+        }
+        Ok(())
+    }
+
+    /// Does the same for a run of many episodes, but first tries the last episode alone, which takes a fraction of the time. Also
+    /// puts these options of the target back to their defaults where it can.
+    pub(crate) fn confirm(&mut self, whole: &Replay, options: &[String]) -> Result<(), Stop> {
+        let lines = whole.script()?;
+        let last = last_episode(&lines, whole.seen);
+        if last != lines && self.with(whole, &last, Until::Hopeless)? {
+            return self.reduce(whole, last, options);
+        }
+        if self.with(whole, &lines, Until::Measured)? {
+            self.reduce(whole, lines, options)?;
+        }
+        Ok(())
+    }
+
+    fn reduce(&mut self, whole: &Replay, lines: Vec<Line>, options: &[String]) -> Result<(), Stop> {
+        let hits = self.best.as_ref().map_or(0, |best| best.rate.hits);
+        self.needed = hits.min(self.tries).div_ceil(2).max(1);
+
+        let then = lines_then(&lines, whole.seen);
+        let lines = match then.len() < lines.len() && self.with(whole, &then, Until::Decided)? {
+            true => then,
+            false => lines,
+        };
+        let (lines, stop) = smallest(lines, |part| self.with(whole, part, Until::Decided));
+        if let Some(stop) = stop {
+            return Err(stop);
+        }
+        if lines.len() == 1 {
+            self.with(whole, &[], Until::Decided)?;
+        }
+        self.defaults(options)?;
+        // The steps above take two shortcuts: they keep a candidate as soon as enough tries have shown the violation, and a try
+        // may stop at the first violation. To get an exact rate and a complete record, repeat the smallest run without them.
+        let hasty = |best: &&Best| best.replay.fast || best.rate.tries < self.tries;
+        if let Some(best) = self.best.as_ref().filter(hasty) {
+            let mut last = best.replay.clone();
+            last.fast = false;
+            self.test(last, "the smallest run, once more", Until::Measured)?;
+        }
+        self.sizes()
+    }
+
+    /// Tries a run that injects only these faults.
+    fn with(&mut self, whole: &Replay, lines: &[Line], until: Until) -> Result<bool, Stop> {
+        let mut part = whole.clone();
+        part.set_script(lines.to_vec())?;
+        let time = part.config()?.run.time;
+        if let Some(enough) = enough(lines).filter(|enough| *enough < time) {
+            part.set_time(enough)?;
+        }
+        self.test(part, &faults(lines.len()), until)
+    }
+
+    /// Puts the settings of the server, and these options of the target, back to their defaults.
+    fn defaults(&mut self, options: &[String]) -> Result<(), Stop> {
+        let Some(best) = &self.best else {
+            return Ok(());
+        };
+        let mut whole = best.replay.clone();
+        let target = whole.config()?.target;
+        let Some(entry) = registry::find(&target.adapter) else {
+            return Ok(());
+        };
+        let mut changed: Vec<Vec<&str>> = Vec::new();
+        let usual = entry.default_options();
+        for option in options {
+            if target.options.get(option) != usual.get(option) {
+                changed.push(vec!["target", option]);
+            }
+        }
+        let mut chosen = Deployment::default();
+        if let Some(software) = entry.software() {
+            chosen = entry.options(&target.options)?;
+            // Name each tiny value, so that it can be taken away alone.
+            for tiny in software.tiny.iter().filter(|_| chosen.tiny) {
+                let setting = chosen.settings.entry(tiny.name.to_owned());
+                let value = setting.or_insert_with(|| tiny.value.to_owned());
+                whole.set(&format!("target.settings.{}", tiny.name), value.as_str())?;
+            }
+            whole.unset(&["target", "tiny"]);
+        }
+        let settings = chosen.settings.keys();
+        changed.extend(settings.map(|name| vec!["target", "settings", name]));
+        let mut only = |kept: &[Vec<&str>]| {
+            let mut part = whole.clone();
+            let others = changed.iter().filter(|keys| !kept.contains(keys));
+            others.for_each(|keys| part.unset(keys));
+            let names = Vec::from_iter(kept.iter().filter_map(|keys| keys.last().copied()));
+            let what = match names.is_empty() {
+                true => "default settings".to_owned(),
+                false => format!("default settings except {}", names.join(", ")),
+            };
+            self.test(part, &what, Until::Decided)
+        };
+        if changed.is_empty() || only(&[])? {
+            return Ok(());
+        }
+        smallest(changed.clone(), only).1.map_or(Ok(()), Err)
+    }
+
+    /// Tries fewer keys or accounts, and fewer clients. Keeps each reduction if the run shows the violation as often as before.
+    fn sizes(&mut self) -> Result<(), Stop> {
+        let Some(best) = &self.best else {
+            return Ok(());
+        };
+        self.needed = best.rate.hits.clamp(1, self.tries);
+        let config = best.replay.config()?;
+        for (name, now) in sizes(&config) {
+            for fewer in [1, now / 4] {
+                if fewer == 0 || fewer >= now {
+                    continue;
+                }
+                let path = format!("workloads.{}.{name}", config.workload.0);
+                if self.set(&path, fewer.into(), &size(name, fewer))? {
+                    break;
+                }
+            }
+        }
+        if config.run.concurrency.of(1) > 1 {
+            self.set("run.concurrency", "1n".into(), "one client per node")?;
+        }
+        Ok(())
+    }
+
+    fn set(&mut self, path: &str, value: serde_yaml::Value, what: &str) -> Result<bool, Stop> {
+        let Some(best) = &self.best else {
+            return Ok(false);
+        };
+        let mut part = best.replay.clone();
+        part.set(path, value)?;
+        // Not every number is valid. For example, a transfer needs at least two accounts.
+        match part.config() {
+            Ok(_) => self.test(part, what, Until::Decided),
+            Err(_) => Ok(false),
+        }
+    }
+
+    /// Tries a candidate, and keeps it if it shows the violation often enough.
+    fn test(&mut self, candidate: Replay, what: &str, until: Until) -> Result<bool, Stop> {
+        let mut rate = Rate::default();
+        let mut shown = None;
+        if let Err(stop) = self.repeat(&candidate, until, &mut rate, &mut shown) {
+            match shown {
+                // A few tries are better than no result.
+                Some(shown) if self.best.is_none() => self.keep(candidate, rate, shown)?,
+                Some(shown) => self.remove(&shown)?,
+                None => {}
+            }
+            return Err(stop);
+        }
+        let kept = rate.hits >= self.needed;
+        let again = self.best.as_mut().filter(|best| best.replay.is(&candidate));
+        if let (Some(best), false) = (again, kept) {
+            best.rate.hits += rate.hits;
+            best.rate.tries += rate.tries;
+        }
+        let word = match (rate.hits, kept) {
+            (_, true) => "kept",
+            (0, false) => "not reproduced",
+            (_, false) => "too rare",
+        };
+        self.terminal.say(&format!(
+            "{what}: {} of {}, {word}\n",
+            rate.hits, rate.tries
+        ));
+        match shown {
+            Some(shown) if kept => self.keep(candidate, rate, shown)?,
+            Some(shown) => self.remove(&shown)?,
+            None => {}
+        }
+        Ok(kept)
+    }
+
+    /// Makes the tries of a candidate, and counts them in `rate`. `shown` gets the first try that shows the violation.
+    fn repeat(
+        &mut self,
+        candidate: &Replay,
+        until: Until,
+        rate: &mut Rate,
+        shown: &mut Option<RunDir>,
+    ) -> Result<(), Stop> {
+        let mut broken = 0;
+        while rate.tries < self.tries {
+            let (hits, misses) = (rate.hits, rate.tries - rate.hits);
+            let enough = match until {
+                Until::Decided => hits >= self.needed || misses > self.tries - self.needed,
+                Until::Hopeless => hits == 0 && misses == 2,
+                Until::Measured => false,
+            };
+            if enough {
+                break;
+            }
+            if Instant::now() + self.longest > self.deadline {
+                return Err(Stop::Budget);
+            }
+            match (self.attempt)(candidate)? {
+                Tried::Judged { hit, dir, took, .. } => {
+                    broken = 0;
+                    rate.add(hit);
+                    self.made += 1;
+                    self.longest = self.longest.max(took);
+                    if hit && shown.is_none() {
+                        *shown = Some(dir);
+                    } else {
+                        self.remove(&dir)?;
+                    }
+                }
+                Tried::Broken(why) => {
+                    broken += 1;
+                    if broken == PATIENCE {
+                        return Err(Stop::Failed(Failure::infrastructure(why)));
+                    }
+                }
+                Tried::Interrupted => return Err(Stop::Interrupted),
+            }
+        }
+        Ok(())
+    }
+
+    fn keep(&mut self, replay: Replay, rate: Rate, shown: RunDir) -> Result<(), Failure> {
+        let best = Best {
+            replay,
+            rate,
+            shown,
+        };
+        let before = self.best.replace(best);
+        before.map_or(Ok(()), |before| self.remove(&before.shown))
+    }
+
+    fn remove(&self, dir: &RunDir) -> Result<(), Failure> {
+        discard(dir, self.terminal)
+    }
+}
+
+/// Deletes a finished run and its line in the index. The run must have no faults left to heal.
+pub(crate) fn discard(dir: &RunDir, terminal: &Terminal) -> Result<(), Failure> {
+    let store = terminal.store()?;
+    store.discard(dir)?;
+    index::forget(&store, &dir.id())
+}
+
+/// Returns the last faults that began before the violation and followed each other without a rest. They are moved to the beginning
+/// of the run.
+fn last_episode(lines: &[Line], seen: Option<(Nanos, Nanos)>) -> Vec<Line> {
+    let at = |line: &Line| line.at.unwrap_or_default().0;
+    let until = seen.map_or(Duration::MAX, |(_, until)| until.since(Nanos(0)));
+    let mut last: Vec<Line> = Vec::new();
+    for line in lines.iter().rev().filter(|line| at(line) <= until) {
+        let healed = line.lasting.map_or(until, |lasting| at(line) + lasting.max);
+        let rest = last.first().map(|next| at(next).saturating_sub(healed));
+        if last.len() == EPISODE || rest > Some(Duration::from_millis(300)) {
+            break;
+        }
+        last.insert(0, line.clone());
+    }
+    let earlier = last.first().map(|first| at(first).saturating_sub(WARM_UP));
+    for line in &mut last {
+        line.at = line.at.map(|at| Time(at.0 - earlier.unwrap_or_default()));
+    }
+    last
+}
+
+/// Returns the faults that were active when the violation happened.
+fn lines_then(lines: &[Line], seen: Option<(Nanos, Nanos)>) -> Vec<Line> {
+    let Some((from, until)) = seen else {
+        return lines.to_vec();
+    };
+    let nanos = |time: Duration| Nanos(time.as_nanos() as u64);
+    let then = lines.iter().filter(|line| {
+        let at = line.at.unwrap_or_default().0;
+        let healed = line.lasting.map(|lasting| nanos(at + lasting.max));
+        nanos(at) <= until && healed.is_none_or(|healed| healed >= from)
+    });
+    then.cloned().collect()
+}
+
+/// Returns how long a run with these faults must last, or `None` if one of the faults lasts until the end of the run.
+fn enough(lines: &[Line]) -> Option<Time> {
+    let ends = lines.iter().map(|line| {
+        let at = line.at?.0;
+        line.lasting.map(|lasting| at + lasting.max)
+    });
+    let last = ends.collect::<Option<Vec<_>>>()?.into_iter().max()?;
+    // Round up to a tenth of a second, which is precise enough.
+    let tenths = (last + MARGIN).as_millis().div_ceil(100);
+    Some(Time(Duration::from_millis(tenths as u64 * 100)))
+}
+
+/// Formats a number of faults.
+pub(crate) fn faults(count: usize) -> String {
+    match count {
+        0 => "no faults".to_owned(),
+        1 => "1 fault".to_owned(),
+        n => format!("{n} faults"),
+    }
+}
+
+/// Returns the workload settings that the search may lower, with their current values.
+pub(crate) fn sizes(config: &Config) -> Vec<(&'static str, u64)> {
+    let subject = subject::named(config.workload.0).ok();
+    let workload = subject.and_then(|subject| subject.workload);
+    let Some((workload, settings)) = workload.zip(config.workloads.of(config.workload)) else {
+        return Vec::new();
+    };
+    let settings = workload.settings.to_yaml(&settings);
+    let names = workload.smaller.iter();
+    names
+        .filter_map(|name| Some((*name, settings.get(name)?.as_u64()?)))
+        .collect()
+}
+
+/// Formats a size: `1 key`, `8 accounts`.
+pub(crate) fn size(name: &str, count: u64) -> String {
+    match count {
+        1 => format!("1 {}", name.trim_end_matches('s')),
+        n => format!("{n} {name}"),
+    }
+}

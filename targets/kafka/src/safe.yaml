@@ -1,0 +1,5 @@
+# The setups that `schism hunt` may draw. The format is in docs/guides/hunt.md.
+# Kafka does not sync its logs, and relies on the other replicas instead.
+- nodes: [1, 3]
+  options: { acks: [all], transactions: [false, true] }
+  without: [lose-unsynced]
