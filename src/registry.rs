@@ -5,7 +5,10 @@ use std::{path::Path, sync::OnceLock};
 
 use adapter::AdapterFile;
 use control::Node;
-use kit::{Deployment, ErrorClass, Product, Release, Servers, Service, Software};
+use kit::{
+    Attaching, ClientCertificate, Deployment, ErrorClass, Product, Release, Servers, Service,
+    Software,
+};
 use serde::de::DeserializeOwned;
 use serde_yaml::{Mapping, Value};
 
@@ -48,7 +51,7 @@ optional_targets! {
 }
 
 /// The options for servers that are already running.
-pub(crate) const ATTACHED: [&str; 5] = ["at", "user", "password", "tls", "ca"];
+pub(crate) const ATTACHED: [&str; 7] = ["at", "user", "password", "tls", "ca", "cert", "key"];
 
 /// The option that sets the number of nodes of a target that runs on this machine.
 pub(crate) const NODES: &str = "nodes";
@@ -71,7 +74,8 @@ pub(crate) enum TargetKind {
 /// The items of a [`Product`], with the type of its options erased.
 struct ErasedProduct {
     service: fn(&Mapping, Vec<Node>) -> Result<Service, String>,
-    attached: fn(&Mapping, Servers) -> Result<Service, String>,
+    attached: fn(&Mapping, Servers, Option<ClientCertificate>) -> Result<Service, String>,
+    attaching: Option<Attaching>,
     variant: fn(&Mapping) -> Option<String>,
     check: fn(&Mapping) -> Result<(), String>,
     default_options: Mapping,
@@ -119,13 +123,14 @@ impl RegisteredTarget {
             product: Some(ErasedProduct {
                 service: |options, nodes| match P::SOFTWARE {
                     Some(software) => P::deployed(
-                        read(options)?,
+                        read_own::<P>(options)?,
                         Release::new(software, read(options)?)?,
                         nodes,
                     ),
                     None => P::service(read(options)?, nodes),
                 },
-                attached: |options, servers| {
+                attaching: P::ATTACHES.then_some(P::ATTACHING),
+                attached: |options, servers, certificate| {
                     let mut chosen = defaults::<Deployment>()
                         .into_iter()
                         .filter(|_| P::SOFTWARE.is_some());
@@ -136,15 +141,15 @@ impl RegisteredTarget {
                             "{}: cannot be set for a server that is already running",
                             name.as_str().unwrap_or_default()
                         )),
-                        None => P::attached_as(read(options)?, servers, None),
+                        None => P::attached_as(read_own::<P>(options)?, servers, certificate),
                     }
                 },
-                variant: |options| P::variant(&read(options).ok()?),
+                variant: |options| P::variant(&read_own::<P>(options).ok()?),
                 check: |options| {
                     if P::SOFTWARE.is_some() {
                         read::<Deployment>(options)?;
                     }
-                    read::<P::Options>(options).map(drop)
+                    read_own::<P>(options).map(drop)
                 },
                 default_options,
                 descriptions: P::OPTIONS,
@@ -236,13 +241,26 @@ impl RegisteredTarget {
         Some(release.map_err(|why| self.refusal(&why)))
     }
 
+    /// Returns what `--at` accepts, or `None` if the target does not take that flag.
+    pub(crate) fn attaching(&self) -> Option<Attaching> {
+        self.product
+            .as_ref()
+            .map_or(Some(Attaching::PLAIN), |p| p.attaching)
+    }
+
     /// Creates the system with these options for servers that are already running.
-    pub(crate) fn attached(&self, options: &Mapping, servers: Servers) -> Result<Service, Failure> {
+    pub(crate) fn attached(
+        &self,
+        options: &Mapping,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, Failure> {
         let Some(product) = &self.product else {
             let why = format!("{} does not support --at", self.name);
             return Err(Failure::usage(why));
         };
-        (product.attached)(&self.own(options), servers).map_err(|why| self.refusal(&why))
+        (product.attached)(&self.own(options), servers, certificate)
+            .map_err(|why| self.refusal(&why))
     }
 
     /// Returns a word for the guarantee that the options select, such as `serializable`. Returns `None` if the options do not change
@@ -296,6 +314,13 @@ fn defaults<T: Default + serde::Serialize>() -> Mapping {
 
 fn read<T: DeserializeOwned>(options: &Mapping) -> Result<T, String> {
     serde_yaml::from_value(Value::Mapping(options.clone())).map_err(|e| e.to_string())
+}
+
+/// Reads the options that a product declares itself. Those of [`Deployment`] are left out, because the product may refuse them.
+fn read_own<P: Product>(options: &Mapping) -> Result<P::Options, String> {
+    let (known, mut own) = (defaults::<P::Options>(), options.clone());
+    own.retain(|name, _| known.contains_key(name));
+    read(&own)
 }
 
 /// Returns the command that installs this program with the cargo feature of a target.
@@ -454,6 +479,16 @@ mod tests {
             ("nodes", "a text"),
             ("isolation", "a number"),
         ];
+        const ATTACHES: bool = true;
+        const ATTACHING: Attaching = Attaching {
+            schemes: &[("db", None), ("dbs", Some(true)), ("redis", Some(false))],
+            ports: Some([10, 11]),
+            path: Some("nodes"),
+            parameters: &[("level", "mode")],
+            tls: true,
+            certificate: true,
+            password: true,
+        };
         fn service(_: Options, _: Vec<Node>) -> Result<Service, String> {
             Err("this target cannot run".to_owned())
         }
