@@ -17,8 +17,7 @@ use runner::store::{RunDir, Store, run_suffix, suite_id};
 use serde_json::json;
 
 use super::{
-    examine::{self, Examined},
-    launch,
+    examine, launch,
     outcome::{Outcome, Symptom},
     record::{self, Record},
     screen::{self, Screen},
@@ -237,10 +236,8 @@ impl<'a> Drive<'a> {
         let outcome = launch::run(launch::case(layers, seed)?, &name, &self.aside(), &interrupts)?;
         self.state().own_bug |= outcome.exit == Exit::Bug.code();
         // Faults may be left on nodes that outlive the run.
-        let broke = outcome.verdict == Ending::Error && !outcome.is_interrupted();
-        let unsound = broke || outcome.exit == Exit::Infrastructure.code();
         match &outcome.dir {
-            Some(dir) if unsound && !self.disposable => Err(Failure::infrastructure(format!(
+            Some(dir) if outcome.is_broken() && !self.disposable => Err(Failure::infrastructure(format!(
                 "run {} broke, and may have left faults on the nodes; undo them with `schism heal`: {}",
                 dir.id(),
                 outcome.why
@@ -335,19 +332,19 @@ impl<'a> Drive<'a> {
         let mut state = self.state();
         state.examining = state.examining - allowed + began.elapsed();
         let bug = &mut state.tally.record.hunt.bugs[bug];
-        match examined {
-            Ok(examined) => Examined::enter(examined, bug),
-            Err(failure) => {
-                let why = inert(&failure.message, 500);
-                let warning = format!("⚠ {} could not be tried again: {why}\n", bug.id);
-                self.screen.say(&warning);
-            }
+        examined.iter().for_each(|examined| examined.enter(bug));
+        let failure = examined.map_or_else(Some, |examined| examined.failure);
+        if let Some(failure) = &failure {
+            let why = inert(&failure.message, 500);
+            let warning = format!("⚠ {} was not examined to the end: {why}\n", bug.id);
+            self.screen.say(&warning);
         }
         self.screen.emit("bug", json!(bug));
         let (title, rate) = (inert(&bug.title, 200), bug.rate());
         let word = bug.standing.word();
         self.screen.note(&format!("         {word} {}: {title}; {rate}", bug.id));
-        self.save(&mut state).map(drop)
+        self.save(&mut state)?;
+        failure.filter(|_| !self.disposable).map_or(Ok(()), Err)
     }
 
     fn conclude(&self) -> Result<Exit, Failure> {

@@ -101,6 +101,12 @@ impl Outcome {
         Ok(outcome)
     }
 
+    /// Returns true if the run ended with an error of its own, or could not heal its nodes.
+    pub(super) fn is_broken(&self) -> bool {
+        let error = self.verdict == Ending::Error && !self.is_interrupted();
+        error || self.exit == Exit::Infrastructure.code()
+    }
+
     /// Returns true if the run was stopped.
     pub(super) fn is_interrupted(&self) -> bool {
         Exit::of_case(self.exit).is_interrupt()

@@ -2,5 +2,6 @@
 
 pub(crate) mod delta_debugging;
 pub(crate) mod rate;
+pub(crate) mod recipe;
 pub(crate) mod replay;
 pub(crate) mod shrink;

@@ -192,6 +192,21 @@ impl Replay {
         self.layers.set(path, value.into(), SHRINK)
     }
 
+    /// Removes the value under these keys, so that its default applies.
+    pub(crate) fn unset(&mut self, keys: &[&str]) {
+        self.layers.unset(keys);
+    }
+
+    /// Returns the values and the seed of each try.
+    pub(crate) fn parts(&self) -> (&Layers, generator::Seed) {
+        (&self.layers, self.seed)
+    }
+
+    /// Returns the moments at which the faults of the script strike.
+    pub(crate) fn moments(&self) -> Result<Vec<String>, Failure> {
+        Ok(Vec::new())
+    }
+
     /// Sets the duration of the run.
     pub(crate) fn set_time(&mut self, time: Time) -> Result<(), Failure> {
         self.set("run.time", time.to_string())

@@ -3,6 +3,7 @@
 
 mod again;
 mod demo;
+mod hunt;
 mod modes;
 use crate::support;
 mod workloads;

@@ -1,0 +1,141 @@
+//! Repeats a new bug on fresh clusters, makes it smaller, and writes its `schism.yaml` and `bug.md`.
+
+use std::{cell::RefCell, collections::BTreeMap, time::Instant};
+
+use generator::Seed;
+use reports::hunt::{Bug, Standing};
+use runner::store::RunDir;
+
+use super::{
+    outcome::{Outcome, Symptom},
+    record::path_of,
+};
+use crate::{
+    config::{DEFAULT_FILE, Layers},
+    exit::Failure,
+    output::terminal::Terminal,
+    repeat::{
+        rate::Rate,
+        recipe::recipe,
+        replay::{Replay, Tried},
+        shrink::{Search, Stop, discard},
+    },
+    results::bug,
+};
+
+/// The greatest number of moments in a script that are all taken for causes of its bug.
+const CAUSES: usize = 2;
+
+/// A function that makes a run. It returns `None` if the user has stopped the hunt.
+type Run<'a> = dyn Fn(&Layers, Seed) -> Result<Option<Outcome>, Failure> + 'a;
+
+/// A bug to examine.
+pub(super) struct Task<'a> {
+    /// The run that showed it.
+    pub(super) dir: &'a RunDir,
+    pub(super) symptom: &'a Symptom,
+    /// The options of the target that the hunt drew.
+    pub(super) options: &'a [String],
+    /// The number of fresh clusters for each candidate.
+    pub(super) tries: u32,
+    pub(super) deadline: Instant,
+}
+
+/// What is known about a bug afterwards.
+pub(super) struct Examined {
+    rate: Rate,
+    /// The run with the bug's files.
+    dir: RunDir,
+    recipe: String,
+    moments: Vec<String>,
+    /// The error that ended the tries early.
+    pub(super) failure: Option<Failure>,
+}
+
+/// Examines a bug until there is nothing left to take away, or no time.
+pub(super) fn examine(
+    task: &Task<'_>,
+    run: &Run<'_>,
+    terminal: &Terminal,
+) -> Result<Examined, Failure> {
+    let first = task.symptom.finding.number;
+    let whole = Replay::of(&format!("{}/{first}", task.dir.id()), None, terminal)?;
+    // The number that the bug has among the findings of each try.
+    let numbers = RefCell::new(BTreeMap::new());
+    let attempt = |replay: &Replay| {
+        let (layers, seed) = replay.parts();
+        let Some(outcome) = run(layers, seed)? else {
+            return Ok(Tried::Interrupted);
+        };
+        let same = |it: &&Symptom| it.ids().any(|id| *id == task.symptom.id);
+        let shown = outcome.symptoms.iter().find(same);
+        let is_cut_short = outcome.is_interrupted() && shown.is_none();
+        match outcome.dir.clone() {
+            Some(dir) if !is_cut_short && !outcome.is_broken() => {
+                let number = shown.map(|it| it.finding.number);
+                numbers.borrow_mut().insert(dir.id(), number);
+                Ok(Tried::Judged {
+                    hit: shown.is_some(),
+                    what: outcome.why,
+                    took: outcome.took,
+                    dir,
+                })
+            }
+            dir => {
+                dir.map_or(Ok(()), |dir| discard(&dir, terminal))?;
+                Ok(match is_cut_short {
+                    true => Tried::Interrupted,
+                    false => Tried::Broken(outcome.why),
+                })
+            }
+        }
+    };
+    let mut search = Search::new(terminal, &attempt, task.tries, task.deadline);
+    let failure = match (task.tries > 0).then(|| search.confirm(&whole, task.options)) {
+        Some(Err(Stop::Failed(failure))) => Some(failure),
+        _ => None,
+    };
+    let missed = Rate {
+        hits: 0,
+        tries: search.made,
+    };
+    let (replay, rate, dir) = match search.best {
+        Some(best) => (best.replay, best.rate, best.shown),
+        None => (whole, missed, task.dir.clone()),
+    };
+    let number = numbers.borrow().get(&dir.id()).map_or(Some(first), |n| *n);
+    let recipe = recipe(&replay)?;
+    dir.write_text(DEFAULT_FILE, &recipe)?;
+    bug::rewrite(&dir, number, rate, Some(&recipe), terminal)?;
+    let mut moments = replay.moments()?;
+    if rate.hits == 0 || moments.len() > CAUSES {
+        moments.clear();
+    }
+    Ok(Examined {
+        rate,
+        dir,
+        recipe,
+        moments,
+        failure,
+    })
+}
+
+impl Examined {
+    /// Writes the result into the entry of the bug.
+    pub(super) fn enter(&self, bug: &mut Bug) {
+        // Another job may have confirmed the bug meanwhile.
+        if self.rate.hits < bug.hits {
+            return;
+        }
+        bug.tries = self.rate.tries + if self.rate.hits == 0 { bug.tries } else { 0 };
+        bug.hits = self.rate.hits;
+        bug.run = path_of(&self.dir);
+        bug.recipe = Some(self.recipe.clone());
+        if self.rate.hits > 0 {
+            bug.standing = Standing::New;
+        }
+        if !self.moments.is_empty() {
+            bug.moments.clone_from(&self.moments);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! Tests `schism hunt` against the embedded store.
+
+use serde_json::Value;
+
+use super::support::{Ended, Shell};
+
+/// A store that shows a stale read within a second, with or without faults.
+const BROKEN: &str = "\
+target: { adapter: embedded, mode: quorum, nodes: 3 }
+workload: register
+faults: { partition: { every: 1500ms, for: 1s } }
+run: { time: 3s, rate: 500/s, op_timeout: 500ms }
+";
+
+fn events(ended: &Ended) -> Vec<Value> {
+    let lines = ended.out.lines();
+    lines.map(|line| serde_json::from_str(line).expect("JSON")).collect()
+}
+
+#[test]
+#[ignore = "long"]
+fn a_bug_is_reported_once_repeated_accepted_and_merged() {
+    let shell = Shell::new();
+    shell.write("broken.yaml", BROKEN);
+    let hunt = |more: &[&str]| shell.schism(&[&["hunt", "broken.yaml", "--blind", "--json"], more].concat());
+    let found = events(&hunt(&["--until-fail", "--tries", "2", "--budget", "3m"]).code(1));
+    let verdict = &found[found.len() - 1];
+    let [bug] = &verdict["bugs"].as_array().expect("a list")[..] else {
+        panic!("{verdict}");
+    };
+    assert!(bug["hits"].as_u64() > Some(0), "{bug}");
+    let text = |key: &str| bug[key].as_str().expect("text");
+    let folder = shell.path().join("runs").join(text("run"));
+    let report = std::fs::read_to_string(folder.join("bug.md")).expect("a report");
+    assert!(report.contains(text("recipe").trim_end()), "{report}");
+    assert!(text("recipe").lines().count() <= 12, "{bug}");
+    // Only the first run with the bug and the smallest one are kept.
+    let kept = std::fs::read_dir(folder.parent().expect("a parent")).expect("a folder");
+    assert!(kept.count() <= 2);
+    let recipe = folder.join("schism.yaml").display().to_string();
+    shell.schism(&["repro", &recipe, "--first", "--tries", "20"]).code(1);
+
+    shell.schism(&["accept", text("id")]).code(0);
+    let again = hunt(&["--budget", "20s", "--runs", "other", "--shard", "2/2"]);
+    let known = |event: &Value| event["type"] == "finding" && event["standing"] == "known";
+    assert!(events(&again).iter().any(known), "{again:?}");
+    for _ in 0..2 {
+        let merged = shell.schism(&["merge", "runs", "other", "--runs", "all"]);
+        merged.code(0).says(text("id")).says("merged.html");
+    }
+    let hunts = std::fs::read_dir(shell.path().join("all/hunts")).expect("a folder");
+    assert_eq!(hunts.count(), 2);
+}
+
+#[test]
+fn what_a_hunt_cannot_do_is_refused_before_any_cluster() {
+    let shell = Shell::new();
+    shell.write("cases.yaml", "cases: [{ faults: kill }]\n");
+    for (args, why) in [
+        (&["cases.yaml"][..], "draws its own"),
+        (&["embedded", "--repeat", "2"], "belongs to `schism run`"),
+        (&["embedded", "--shard", "3/2"], "expected I/N"),
+        (&["embedded", "--workload", "job"], "does not serve"),
+    ] {
+        let ended = shell.schism(&[&["hunt", "--json"], args].concat());
+        let last = events(&ended.code(2).says(why)).pop();
+        assert_eq!(last.expect("a verdict")["exit"], 2);
+    }
+}
