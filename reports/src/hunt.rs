@@ -41,7 +41,7 @@ pub struct Hunt {
     /// The clusters of the search, in the order in which they ended. Those that repeat a bug are left out.
     pub clusters: Vec<Cluster>,
     /// For each moment that no earlier hunt had seen, the second at which this one saw it.
-    pub discoveries: Vec<f64>,
+    pub discoveries: BTreeMap<String, f64>,
 }
 
 /// One run of a hunt.
@@ -164,7 +164,7 @@ impl Hunt {
         if !map.is_empty() {
             let seen = count(map.len() as u64, "moment", "moments");
             let mut part = format!("{seen} seen, {} struck", struck(map));
-            let quiet = self.seconds - self.discoveries.iter().copied().fold(0.0, f64::max);
+            let quiet = self.seconds - self.discoveries.values().copied().fold(0.0, f64::max);
             if quiet >= 120.0 {
                 part.push_str(&format!(", none new for {}", clock(quiet)));
             }
@@ -304,7 +304,7 @@ impl Page<'_> {
     /// Returns the steps of the curve of moments, in a square of 100.
     fn curve(&self) -> String {
         let y = |n: usize| 100.0 - 100.0 * n as f64 / self.map.len().max(1) as f64;
-        let mut seconds = self.h.discoveries.clone();
+        let mut seconds = Vec::from_iter(self.h.discoveries.values().copied());
         seconds.sort_by(f64::total_cmp);
         let steps = seconds.iter().zip(self.known_before() + 1..);
         let steps = steps.map(|(second, n)| format!("H{}V{:.2}", self.x(second), y(n)));

@@ -312,7 +312,7 @@ impl<'a> Drive<'a> {
             allowed
         };
         let made = std::cell::Cell::new(0);
-        let run = |layers: &Layers, seed| {
+        let run = |layers: &Layers, seed: Seed| -> Result<Option<Outcome>, Failure> {
             if self.signals.exit().is_some() {
                 return Ok(None);
             }

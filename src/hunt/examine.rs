@@ -62,7 +62,7 @@ pub(super) fn examine(
     let whole = Replay::of(&format!("{}/{first}", task.dir.id()), None, terminal)?;
     // The number that the bug has among the findings of each try.
     let numbers = RefCell::new(BTreeMap::new());
-    let attempt = |replay: &Replay| {
+    let attempt = |replay: &Replay| -> Result<Tried, Failure> {
         let (layers, seed) = replay.parts();
         let Some(outcome) = run(layers, seed)? else {
             return Ok(Tried::Interrupted);

@@ -67,6 +67,10 @@ impl Record {
         ours.version = ours.version.take().or(theirs.version.clone());
         ours.exit = ours.exit.zip(theirs.exit).map(|(a, b)| a.max(b));
         ours.clusters.extend(theirs.clusters.iter().cloned());
+        for (moment, second) in &theirs.discoveries {
+            let first = ours.discoveries.entry(moment.clone()).or_insert(*second);
+            *first = first.min(*second);
+        }
         for bug in &theirs.bugs {
             let same = |it: &&mut Bug| it.id == bug.id || it.also.contains(&bug.id);
             let Some(same) = ours.bugs.iter_mut().find(same) else {
@@ -174,7 +178,6 @@ pub(crate) fn merge(mut new: Vec<Record>, store: &Store, terminal: &Terminal) ->
         let hunt = &mut sum.hunt;
         hunt.clusters.sort_by(|a, b| a.began.total_cmp(&b.began));
         hunt.shard = Some(format!("merged with {} more", others.len()));
-        // The times of the first hunt stand for all.
         let page = folder(store, &hunt.id).join("merged.html");
         let map = map(&sum.moments);
         write(&page, &hunt.page(&map))?;

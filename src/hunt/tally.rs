@@ -88,7 +88,8 @@ impl Tally {
         hunt.version = hunt.version.take().or(outcome.version.clone());
         for (moment, covered) in &outcome.moments.moments {
             if !self.memory.moments.contains_key(moment) {
-                hunt.discoveries.push(began + covered.first.as_secs_f64());
+                let second = began + covered.first.as_secs_f64();
+                hunt.discoveries.insert(moment.clone(), second);
             }
         }
         self.memory.merge(&outcome.moments);
