@@ -113,7 +113,7 @@ impl Layers {
         };
         let around = around.iter().try_fold(&mut self.tree, Value::get_mut);
         if let Some(Value::Mapping(map)) = around {
-            map.shift_remove(*last);
+            map.retain(|key, _| key.as_str() != Some(last));
         }
         self.origins.remove(&keys.join("."));
     }

@@ -13,7 +13,7 @@ use reports::{
     escape::inert,
     hunt::{Hunt, Standing, clock},
 };
-use runner::store::{RunDir, Store, run_suffix, suite_id};
+use runner::store::{Store, run_suffix, suite_id};
 use serde_json::json;
 
 use super::{
@@ -186,9 +186,7 @@ impl<'a> Drive<'a> {
             let outcome = self.run(job, &plan.layers, plan.seed, &|| self.is_over(&self.state()))?;
             let open = self.count(&plan, began, &outcome)?;
             for (bug, symptom) in open {
-                if let Some(dir) = &outcome.dir {
-                    self.examine(job, bug, (dir, symptom), &plan)?;
-                }
+                self.examine(job, bug, (&outcome, symptom), &plan)?;
             }
         }
         Ok(())
@@ -297,9 +295,13 @@ impl<'a> Drive<'a> {
         &self,
         job: usize,
         bug: usize,
-        (dir, symptom): (&RunDir, &Symptom),
+        (outcome, symptom): (&Outcome, &Symptom),
         plan: &Plan,
     ) -> Result<(), Failure> {
+        let Some(dir) = &outcome.dir else {
+            return Ok(());
+        };
+        let episode = outcome.moments.episode_before(symptom.finding.until);
         let (began, budget) = (Instant::now(), self.terms.budget);
         let allowed = {
             let mut state = self.state();
@@ -324,6 +326,7 @@ impl<'a> Drive<'a> {
         let task = examine::Task {
             dir,
             symptom,
+            episode: episode.map(|episode| episode.from),
             options: &plan.options,
             tries: self.terms.args.tries,
             deadline: began + allowed,

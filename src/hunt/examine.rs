@@ -3,6 +3,7 @@
 use std::{cell::RefCell, collections::BTreeMap, time::Instant};
 
 use generator::Seed;
+use history::Nanos;
 use reports::hunt::{Bug, Standing};
 use runner::store::RunDir;
 
@@ -34,6 +35,8 @@ pub(super) struct Task<'a> {
     /// The run that showed it.
     pub(super) dir: &'a RunDir,
     pub(super) symptom: &'a Symptom,
+    /// The beginning of the last episode before the bug, if the run was a search.
+    pub(super) episode: Option<Nanos>,
     /// The options of the target that the hunt drew.
     pub(super) options: &'a [String],
     /// The number of fresh clusters for each candidate.
@@ -91,7 +94,7 @@ pub(super) fn examine(
         }
     };
     let mut search = Search::new(terminal, &attempt, task.tries, task.deadline);
-    let failure = match (task.tries > 0).then(|| search.confirm(&whole, task.options)) {
+    let failure = match (task.tries > 0).then(|| search.confirm(&whole, task.episode, task.options)) {
         Some(Err(Stop::Failed(failure))) => Some(failure),
         _ => None,
     };

@@ -189,7 +189,7 @@ impl Swarm {
         self.put(&mut layers, "run.fail_fast", true)?;
         let faults = match manner {
             Manner::Contention => json!("none"),
-            _ => self.faults(deck, &kinds, nodes, &abilities),
+            _ => self.faults(deck, &kinds, (nodes, &abilities), manner),
         };
         self.put(&mut layers, "faults", faults)?;
         match manner {
@@ -405,8 +405,8 @@ impl Swarm {
         &self,
         deck: &mut Deck,
         kinds: &[(Kind, f64)],
-        nodes: usize,
-        abilities: &Abilities,
+        (nodes, abilities): (usize, &Abilities),
+        manner: Manner,
     ) -> serde_json::Value {
         // One kind is certain, so that each has its turn soon. Chores alone would test little.
         let strikes = |kind: Kind| kind != Kind::Maintenance || kinds.len() == 1;
@@ -420,7 +420,8 @@ impl Swarm {
             _ => deck.word("aim", &aims),
         };
         let paces = [("dense", 2.0), ("medium", 2.0), ("long", 1.0)];
-        let (every, lasting) = match deck.word("density", &paces) {
+        let density = deck.word("density", &paces);
+        let (every, lasting) = match density {
             "dense" => (2, "100ms..800ms"),
             "medium" => (5, "1s..3s"),
             _ => (12, "4s..9s"),
@@ -452,6 +453,12 @@ impl Swarm {
                     fault = json!({ "every": format!("{}s", every.max(10)), "for": "3s..5s" });
                 }
                 _ => {}
+            }
+            // A search has its own pace, and tries every kind of power loss. Some clusters still get long outages, which outlast
+            // leases and sessions.
+            if let (Manner::Search, Some(options)) = (manner, fault.as_object_mut()) {
+                let long = density == "long" && matches!(kind, Kind::Pause | Kind::Partition);
+                options.retain(|key, _| key == "at" || key == "chore" || key == "for" && long);
             }
             faults.insert(kind.word().to_owned(), fault);
         }

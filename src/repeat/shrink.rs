@@ -118,10 +118,15 @@ impl<'a> Search<'a> {
     }
 
     /// Does the same for a run of many episodes, but first tries the last episode alone, which takes a fraction of the time. Also
-    /// puts these options of the target back to their defaults where it can.
-    pub(crate) fn confirm(&mut self, whole: &Replay, options: &[String]) -> Result<(), Stop> {
+    /// puts these options of the target back to their defaults where it can. `episode` is the beginning of that episode, if known.
+    pub(crate) fn confirm(
+        &mut self,
+        whole: &Replay,
+        episode: Option<Nanos>,
+        options: &[String],
+    ) -> Result<(), Stop> {
         let lines = whole.script()?;
-        let last = last_episode(&lines, whole.seen);
+        let last = last_episode(&lines, episode, whole.seen);
         if last != lines && self.with(whole, &last, Until::Hopeless)? {
             return self.reduce(whole, last, options);
         }
@@ -358,16 +363,21 @@ pub(crate) fn discard(dir: &RunDir, terminal: &Terminal) -> Result<(), Failure> 
     index::forget(&store, &dir.id())
 }
 
-/// Returns the last faults that began before the violation and followed each other without a rest. They are moved to the beginning
-/// of the run.
-fn last_episode(lines: &[Line], seen: Option<(Nanos, Nanos)>) -> Vec<Line> {
+/// Returns the faults from the time `from` to the violation, moved to the beginning of the run. Without that time, they are the last
+/// ones that followed each other without a rest.
+fn last_episode(lines: &[Line], from: Option<Nanos>, seen: Option<(Nanos, Nanos)>) -> Vec<Line> {
     let at = |line: &Line| line.at.unwrap_or_default().0;
     let until = seen.map_or(Duration::MAX, |(_, until)| until.since(Nanos(0)));
     let mut last: Vec<Line> = Vec::new();
     for line in lines.iter().rev().filter(|line| at(line) <= until) {
         let healed = line.lasting.map_or(until, |lasting| at(line) + lasting.max);
         let rest = last.first().map(|next| at(next).saturating_sub(healed));
-        if last.len() == EPISODE || rest > Some(Duration::from_millis(300)) {
+        let is_earlier = match from {
+            // The times of a script are rounded.
+            Some(from) => at(line) + Duration::from_millis(1) < from.since(Nanos(0)),
+            None => last.len() == EPISODE || rest > Some(Duration::from_millis(300)),
+        };
+        if is_earlier {
             break;
         }
         last.insert(0, line.clone());
