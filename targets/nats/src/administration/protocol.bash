@@ -24,8 +24,9 @@ strings() { grep -o "\"$1\":\"[^\"]*\"" <<<"$answer" | cut -d'"' -f4; }
 
 # Waits for a message, and sets $reply and $size. The caller reads the payload and the end of its line.
 message() {
-  local words
-  while read -r -t 2 -a words <&3; do
+  local words limit=$((SECONDS + 2))
+  # The server's pings must not prolong the wait.
+  while ((SECONDS <= limit)) && read -r -t 2 -a words <&3; do
     case ${words[0]} in
       PING*) printf 'PONG\r\n' >&3 ;;
       MSG)
