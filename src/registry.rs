@@ -37,6 +37,7 @@ optional_targets! {
     "kafka" => kafka::Product;
     "mariadb" => mariadb::Product;
     "mongodb" => mongodb::Product;
+    "mysql" => mariadb::mysql::Product;
     "rabbitmq" => rabbitmq::Product;
     "nats" => nats::Product;
     "redis" => redis::Product;

@@ -1,8 +1,8 @@
-//! The behaviour of MariaDB that can explain a finding, with the findings and the faults to which each caveat applies.
+//! The behaviour of MariaDB and MySQL that can explain a finding, with the findings and the faults to which each caveat applies.
 
 use kit::{
     Caveat,
-    caveat::{CRASHES, LOSS, POWER_FAILURES, STALENESS},
+    caveat::{CRASHES, LOSS, OUTAGE, POWER_FAILURES, STALENESS},
 };
 
 use crate::{
@@ -36,25 +36,51 @@ const TORN_READS: &[&str] = &[
     "aborted-read",
 ];
 
+/// Returns the kinds of fault after which a server with these settings may have forgotten a commit.
+pub(crate) fn forgetting(settings: &Settings) -> &'static [&'static str] {
+    match settings.flush {
+        Flush::Lazy => CRASHES,
+        Flush::Commit if settings.unsynced.is_empty() => &[],
+        Flush::Commit | Flush::Second => POWER_FAILURES,
+    }
+}
+
 /// Returns the caveats for these options and settings.
 pub(crate) fn all(options: &Options, settings: &Settings) -> Vec<Caveat> {
     let mut all = Vec::new();
     let mut add = |text: &str, findings: &[&[&str]], faults: &[&str]| {
         all.push(Caveat::new(text).explains(&findings.concat()).after(faults));
     };
-    let late = "commits reach the disk after they are acknowledged: those of the last second may be lost, as MariaDB documents";
+    let late = "commits reach the disk after they are acknowledged: those of the last second may be lost, as documented";
     match settings.flush {
         Flush::Commit => {}
         Flush::Second => add(late, &[LOSS], POWER_FAILURES),
         Flush::Lazy => add(late, &[LOSS], CRASHES),
     }
-    if settings.cluster && !(settings.reads_wait && settings.updates_wait) {
+    for setting in &settings.unsynced {
+        let text = format!("{setting}: a power failure may lose or damage data, as documented");
+        add(
+            &text,
+            &[LOSS, OUTAGE, &["corrupt-value", "wrong-total", "diverged"]],
+            POWER_FAILURES,
+        );
+    }
+    if let Some(group) = settings.group {
+        let text = "a member may answer before it has applied all commits, or after the group has replaced it as the primary, as \
+                    MySQL documents; group_replication_consistency = BEFORE prevents this";
+        if !group.waits {
+            add(text, &[STALENESS], &[]);
+        }
+    } else if settings.cluster && !(settings.reads_wait && settings.updates_wait) {
         let text = "nodes may answer before they have applied all commits, as Galera documents; to prevent this, use \
                     --set target.sync_wait=true";
         add(text, &[STALENESS], &[]);
+    } else if settings.lags() {
+        let text = "reads go to replicas, which may lag behind the primary, as MySQL documents";
+        add(text, &[STALENESS], &[]);
     }
     if options.isolation == Isolation::ReadUncommitted {
-        let text = "at read uncommitted, even a single statement sees changes that are not committed, as MariaDB documents";
+        let text = "at read uncommitted, even a single statement sees changes that are not committed, as documented";
         add(text, &[TORN_READS], &[]);
         let text = "at read uncommitted, a read may return a change that a crash then rolls back";
         add(text, &[LOSS], CRASHES);

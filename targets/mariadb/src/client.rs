@@ -7,23 +7,36 @@ use std::sync::Arc;
 
 use kit::{AsClient, CallError, Certainty, Connector, Key, NO_CONNECTION, Node, Session};
 use mysql_async::{
-    Conn, FromRowError, Row, Value,
+    Conn, Error, FromRowError, Row, Value,
     prelude::{FromRow, Queryable as _},
 };
 
 use crate::{
     Options,
     connection::Access,
-    errors::{BAD_KEY, before_commit, of_commit},
+    errors::{BAD_KEY, READ_ONLY, UNREADY, before_commit, of_commit},
+    route::Route,
 };
 
 /// The settings with which clients are opened.
 #[derive(Clone)]
 pub(crate) struct Clients {
-    pub(crate) access: Arc<Access>,
+    access: Arc<Access>,
     pub(crate) options: Arc<Options>,
     /// The database that holds all tables.
-    pub(crate) space: Arc<str>,
+    space: Arc<str>,
+    route: Route,
+}
+
+impl Clients {
+    pub(crate) fn new(access: Arc<Access>, options: &Options, space: &str, route: Route) -> Self {
+        Self {
+            access,
+            options: Arc::new(options.clone()),
+            space: space.into(),
+            route,
+        }
+    }
 }
 
 /// A client of one node, for one workload.
@@ -37,6 +50,8 @@ pub struct MariadbClient {
     connection: Option<Conn>,
     /// Whether the server supports `SKIP LOCKED`, as far as this client knows.
     pub(crate) skips_locked: bool,
+    /// Whether the client leaves a server that is no longer the primary.
+    follows_primary: bool,
 }
 
 impl Connector for Clients {
@@ -47,8 +62,10 @@ impl Connector for Clients {
         workload: &'static str,
         node: Node,
     ) -> Result<AsClient<MariadbClient>, String> {
+        let connection = self.route.connect(&self.access, &node).await?;
         Ok(AsClient(MariadbClient {
-            connection: Some(self.access.session(&node, &self.options).await?),
+            connection: Some(self.access.session(connection, &self.options).await?),
+            follows_primary: matches!(self.route, Route::Primary(_)),
             options: self.options,
             workload,
             space: self.space,
@@ -73,8 +90,22 @@ impl MariadbClient {
 
     /// Returns the connection. If the connection is closed, returns an error that makes schism open a new client.
     fn connection(&mut self) -> Result<&mut Conn, CallError> {
-        let ended = || CallError::unsent(NO_CONNECTION, "a transaction could not be ended");
+        let ended = || {
+            CallError::unsent(
+                NO_CONNECTION,
+                "the client has closed its connection after an error",
+            )
+        };
         self.connection.as_mut().ok_or_else(ended)
+    }
+
+    /// Converts an error with `convert`. Closes the connection if the error shows that the primary is elsewhere now.
+    fn failed(&mut self, error: &Error, convert: fn(&Error) -> CallError) -> CallError {
+        let error = convert(error);
+        if self.follows_primary && [READ_ONLY, UNREADY].contains(&error.class) {
+            self.connection = None;
+        }
+        error
     }
 
     /// Runs statements that create tables. Several clients may run them at once.
@@ -82,7 +113,7 @@ impl MariadbClient {
         for statement in [&["CREATE DATABASE IF NOT EXISTS ~"], statements].concat() {
             let sql = self.sql(statement);
             let made = self.connection()?.query_drop(sql).await;
-            made.map_err(|e| of_commit(&e))?;
+            made.map_err(|e| self.failed(&e, of_commit))?;
         }
         Ok(())
     }
@@ -91,7 +122,7 @@ impl MariadbClient {
     pub(crate) async fn change(&mut self, sql: &str) -> Result<u64, CallError> {
         let sql = self.sql(sql);
         let changed = self.connection()?.query_drop(sql).await;
-        changed.map_err(|e| of_commit(&e))?;
+        changed.map_err(|e| self.failed(&e, of_commit))?;
         Ok(self.connection()?.affected_rows())
     }
 
@@ -108,7 +139,9 @@ impl MariadbClient {
     ) -> Result<Vec<T>, CallError> {
         let sql = self.sql(sql);
         let rows = self.connection()?.query::<Row, _>(&sql).await;
-        let rows = rows.map_err(|e| before_commit(&e))?.into_iter();
+        let rows = rows
+            .map_err(|e| self.failed(&e, before_commit))?
+            .into_iter();
         let rows: Result<_, _> = rows.map(T::from_row_opt).collect();
         rows.map_err(|FromRowError(row)| {
             let values = (0..row.len()).filter_map(|column| row.as_ref(column));
@@ -120,14 +153,14 @@ impl MariadbClient {
     /// Begins a transaction.
     pub(crate) async fn begin(&mut self) -> Result<(), CallError> {
         let begun = self.connection()?.query_drop("START TRANSACTION").await;
-        begun.map_err(|e| before_commit(&e))
+        begun.map_err(|e| self.failed(&e, before_commit))
     }
 
     /// Runs a statement of a transaction, and returns how many rows it changed.
     pub(crate) async fn step(&mut self, sql: &str) -> Result<u64, CallError> {
         let sql = self.sql(sql);
         let done = self.connection()?.query_drop(sql).await;
-        done.map_err(|e| before_commit(&e))?;
+        done.map_err(|e| self.failed(&e, before_commit))?;
         Ok(self.connection()?.affected_rows())
     }
 

@@ -1,15 +1,19 @@
 //! Opens connections to MariaDB: selects the server, the user, and the encryption.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use kit::{ConnectError, Login, Node, Server, Tls};
+use control::Password;
+use kit::{ClientCertificate, ConnectError, Encryption, Login, Node, Release, Server, Tls};
 use mysql_async::{
     Conn, DriverError, Error, IoError, OptsBuilder, SslOpts, prelude::Queryable as _,
 };
 
 use crate::{
-    Options,
+    Options, PORT,
     errors::{ACCESS_DENIED, NEEDS_TLS, is_of_network, of_login, words},
+    flags,
+    system::USER,
+    tls,
 };
 
 /// The time within which a server must accept a connection.
@@ -22,10 +26,13 @@ const NO_SUCH_LEVEL: u16 = 8048;
 pub(crate) struct Access {
     servers: Vec<Server>,
     login: Login,
+    encryption: Option<SslOpts>,
+    /// The settings that the user gave to the servers.
+    chosen: Variables,
 }
 
 /// Variables of a server, or its status, by name.
-#[derive(Debug)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Variables(pub(crate) BTreeMap<String, String>);
 
 impl Variables {
@@ -45,11 +52,42 @@ impl Variables {
     pub(crate) fn is_on(&self, name: &str) -> bool {
         matches!(self.get(name), Some("ON" | "1"))
     }
+
+    pub(crate) fn is_off(&self, name: &str) -> bool {
+        matches!(self.get(name), Some("OFF" | "0"))
+    }
 }
 
 impl Access {
-    pub(crate) fn new(servers: Vec<Server>, login: Login) -> Self {
-        Self { servers, login }
+    /// Returns the access to servers that other people run.
+    pub(crate) fn new(
+        servers: Vec<Server>,
+        login: Login,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Self, String> {
+        let tls = login.tls.clone();
+        Ok(Self {
+            servers,
+            login,
+            encryption: tls::settings(&Encryption { tls, certificate })?,
+            chosen: Variables::default(),
+        })
+    }
+
+    /// Returns the access to servers that schism will start, and the new random password of their user.
+    pub(crate) fn of_new_servers(nodes: &[Node], release: &Release) -> (Arc<Self>, Password) {
+        let password = Password::new(format!("{:032x}", rand::random::<u128>()));
+        let access = Self {
+            servers: Server::on_each(nodes, PORT),
+            login: Login {
+                user: Some(USER.to_owned()),
+                password: Some(password.clone()),
+                tls: Tls::Off,
+            },
+            encryption: None,
+            chosen: flags::variables(&[], release),
+        };
+        (Arc::new(access), password)
     }
 
     /// Opens a connection to a node.
@@ -68,16 +106,19 @@ impl Access {
             // Without these values, the driver would ask the server for them at every connection.
             .max_allowed_packet(Some(16 << 20))
             .wait_timeout(Some(28_800))
-            .ssl_opts(encryption(&self.login.tls));
+            .ssl_opts(self.encryption.clone());
         match tokio::time::timeout(CONNECT, Conn::new(options)).await {
             Ok(connected) => connected.map_err(|e| self.advise(&e)),
             Err(_) => Err(format!("no connection within {CONNECT:?}").into()),
         }
     }
 
-    /// Opens a connection whose transactions follow these options.
-    pub(crate) async fn session(&self, node: &Node, options: &Options) -> Result<Conn, String> {
-        let mut connection = self.connect(node).await?;
+    /// Makes the transactions of a connection follow these options.
+    pub(crate) async fn session(
+        &self,
+        mut connection: Conn,
+        options: &Options,
+    ) -> Result<Conn, String> {
         let isolation = options.isolation.sql();
         let isolation = format!("SET SESSION TRANSACTION ISOLATION LEVEL {isolation}");
         let set = connection.query_drop(isolation).await;
@@ -88,10 +129,16 @@ impl Access {
             // The clients take a statement outside of a transaction for committed, whatever the server's defaults are.
             "SET SESSION autocommit = 1".to_owned(),
             "SET SESSION completion_type = 0".to_owned(),
-            // Without this limit, a client that was cut off would keep its locks until the server closes the connection.
-            "SET SESSION idle_transaction_timeout = 5".to_owned(),
-            "SET SESSION innodb_lock_wait_timeout = 3".to_owned(),
         ];
+        // Without the first limit, a client that was cut off would keep its locks until the server closes the connection.
+        for (limit, seconds) in [
+            ("idle_transaction_timeout", 5),
+            ("innodb_lock_wait_timeout", 3),
+        ] {
+            if self.chosen.get(limit).is_none() {
+                wishes.push(format!("SET SESSION {limit} = {seconds}"));
+            }
+        }
         if let Some(on) = options.chosen_sync_wait() {
             wishes.push(format!(
                 "SET SESSION wsrep_sync_wait = {}",
@@ -137,21 +184,5 @@ impl Access {
         let mut error = of_login(error);
         error.text.push_str(advice);
         error
-    }
-}
-
-/// Returns the settings for encryption, or `None` if connections are not encrypted.
-fn encryption(tls: &Tls) -> Option<SslOpts> {
-    match tls {
-        Tls::Off => None,
-        Tls::Verified { ca } => {
-            let roots = ca.iter().map(|file| file.clone().into()).collect();
-            Some(SslOpts::default().with_root_certs(roots))
-        }
-        Tls::Unverified => Some(
-            SslOpts::default()
-                .with_danger_accept_invalid_certs(true)
-                .with_danger_skip_domain_validation(true),
-        ),
     }
 }

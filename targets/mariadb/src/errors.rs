@@ -18,23 +18,34 @@ const INNODB: &str =
 const UNSURE: &str =
     "this error can occur after the commit but before its answer, so the outcome is unknown";
 const NOT_READY: &str = "MariaDB's documentation, Galera Cluster, Known Limitations: a node without a majority refuses the statement";
+const GROUP: &str = "a member that leaves its group rolls back the commits that it has sent, but the others may have received them";
+
+/// The classes of the errors with which a server says that it is no primary, or no full member of its cluster.
+pub(crate) const READ_ONLY: &str = "read-only";
+pub(crate) const UNREADY: &str = "not-ready";
+/// `ER_PARSE_ERROR`.
+pub(crate) const NOT_UNDERSTOOD: u16 = 1064;
 
 /// The errors whose meaning is known. After any other error, a commit may have happened.
 pub(crate) const ROWS: &[ErrorRow<u16>] = &[
     ErrorRow::new(1020, DidNotHappen, "serialization-failure", INNODB),
     ErrorRow::new(1040, DidNotHappen, "too-many-connections", ITSELF),
     ErrorRow::new(1045, DidNotHappen, "refused", ITSELF),
-    ErrorRow::new(1047, DidNotHappen, "not-ready", NOT_READY),
+    ErrorRow::new(1047, DidNotHappen, UNREADY, NOT_READY),
     ErrorRow::new(1053, MayHaveHappened, "shutting-down", UNSURE),
     ErrorRow::new(1062, DidNotHappen, "duplicate", INNODB),
-    ErrorRow::new(1064, DidNotHappen, BAD_STATEMENT.name, ITSELF),
+    ErrorRow::new(NOT_UNDERSTOOD, DidNotHappen, BAD_STATEMENT.name, ITSELF),
     ErrorRow::new(1146, DidNotHappen, "no-table", ITSELF),
     ErrorRow::new(1205, DidNotHappen, "locked", INNODB),
     ErrorRow::new(1213, DidNotHappen, "deadlock", INNODB),
-    ErrorRow::new(1290, DidNotHappen, "read-only", ITSELF),
+    ErrorRow::new(1290, DidNotHappen, READ_ONLY, ITSELF),
     ErrorRow::new(1317, MayHaveHappened, "interrupted", UNSURE),
-    ErrorRow::new(1792, DidNotHappen, "read-only", ITSELF),
-    ErrorRow::new(1836, DidNotHappen, "read-only", ITSELF),
+    ErrorRow::new(1412, DidNotHappen, "table-changed", ITSELF),
+    ErrorRow::new(1792, DidNotHappen, READ_ONLY, ITSELF),
+    ErrorRow::new(1836, DidNotHappen, READ_ONLY, ITSELF),
+    ErrorRow::new(3100, MayHaveHappened, "unconfirmed", GROUP),
+    ErrorRow::new(3101, MayHaveHappened, "unconfirmed", GROUP),
+    ErrorRow::new(3796, DidNotHappen, UNREADY, ITSELF),
 ];
 
 pub(crate) const BAD_KEY: ErrorClass = ErrorClass::new(
@@ -78,7 +89,7 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
         "the server denied access to the user, so the call did not take effect",
     ),
     ErrorClass::new(
-        "not-ready",
+        UNREADY,
         "the node is not in a cluster with a majority, or has not caught up yet, so the call did not take effect",
     ),
     ErrorClass::new(
@@ -102,8 +113,16 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
         "the transaction was rolled back, because it waited for locks in a cycle or, in a Galera cluster, conflicted with another node's commit",
     ),
     ErrorClass::new(
-        "read-only",
+        READ_ONLY,
         "the server or the transaction accepts no writes, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "table-changed",
+        "a table was rebuilt after the transaction took its snapshot, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "unconfirmed",
+        "the replication group did not confirm the commit to this member, so it may have taken effect",
     ),
     ErrorClass::new(
         "interrupted",

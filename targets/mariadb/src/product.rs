@@ -2,8 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use control::{Node, Password, System};
-use kit::{Attached, Login, Servers, Service};
+use control::{Node, System};
+use kit::{Attaching, ClientCertificate, Excuse, Release, Servers, Service, Software};
 use workloads::{
     Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Snapshots, UniqueIds,
     WriteSkew,
@@ -11,13 +11,14 @@ use workloads::{
 
 use crate::{
     Isolation, Mariadb, Options, Writes,
-    attached::RunningServers,
+    attached::{self, Kind},
     caveats,
     client::Clients,
-    connection::Access,
+    flags, health,
     options::Flush,
-    replicas::Copies,
+    route::Route,
     settings::{Settings, Tidb},
+    software::SOFTWARE,
 };
 
 /// The time within which a client must connect. It is longer than the default, because many clients connect at once when a run
@@ -27,6 +28,26 @@ const CONNECTED: Duration = Duration::from_secs(5);
 /// The database of a run on servers that schism has started.
 pub(crate) const SPACE: &str = "schism";
 
+pub(crate) const ISOLATION: (&str, &str) = (
+    "isolation",
+    "the isolation level of all transactions: read-uncommitted, read-committed, repeatable-read, serializable",
+);
+pub(crate) const WRITES: (&str, &str) = (
+    "writes",
+    "how to write a row that may not exist: upsert, read-then-update",
+);
+pub(crate) const FLUSH: (&str, &str) = (
+    "flush",
+    "when a commit reaches the disk: commit, second, lazy",
+);
+
+/// The systems of this crate.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Flavour {
+    Mariadb,
+    Mysql,
+}
+
 /// The target for MariaDB.
 #[derive(Debug)]
 pub struct Product;
@@ -34,83 +55,63 @@ pub struct Product;
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "mariadb";
-    const ABOUT: &'static str = "MariaDB, alone or as a Galera cluster, over SSH; or any server that speaks its protocol, such as MySQL: --at HOST:PORT";
+    const ABOUT: &'static str =
+        "MariaDB, alone or as a Galera cluster, over SSH; or a running server: --at HOST:PORT";
 
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
-        (
-            "isolation",
-            "the isolation level of all transactions: read-uncommitted, read-committed, repeatable-read, serializable",
-        ),
-        (
-            "writes",
-            "how to write a row that may not exist: upsert, read-then-update",
-        ),
+        ISOLATION,
+        WRITES,
         (
             "snapshot_isolation",
             "innodb_snapshot_isolation: repeatable-read refuses to change rows that another transaction has changed since the snapshot; if not set, off, or with --at as the server has it",
         ),
-        (
-            "flush",
-            "when a commit reaches the disk: commit, second, lazy",
-        ),
+        FLUSH,
         (
             "sync_wait",
             "wsrep_sync_wait: a cluster node answers only after it has applied the commits of the other nodes; if not set, off, or with --at as the server has it",
         ),
     ];
 
+    const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
     const ATTACHES: bool = true;
+    const ATTACHING: Attaching = attached::ATTACHING;
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
+        Self::deployed(options, Release::usual(&SOFTWARE), nodes)
+    }
+
+    fn deployed(options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
+        flags::check(&release)?;
         // The promise must be known before a server runs, so it cannot depend on the defaults of the server's version.
+        let chosen = flags::variables(&[], &release);
+        let off = |on: bool, off: bool, setting| !on && (off || chosen.get(setting).is_none());
         let options = Options {
-            no_snapshot_isolation: !options.snapshot_isolation,
-            no_sync_wait: !options.sync_wait,
+            no_snapshot_isolation: off(
+                options.snapshot_isolation,
+                options.no_snapshot_isolation,
+                "innodb_snapshot_isolation",
+            ),
+            no_sync_wait: off(options.sync_wait, options.no_sync_wait, "wsrep_sync_wait"),
             ..options
         };
-        let settings = Settings::of(&options, nodes.len());
-        let mariadb = Mariadb::new(nodes, &options);
-        let access = Arc::clone(&mariadb.access);
-        Ok(serving(mariadb, access, &options, SPACE, &settings))
+        let mariadb = Mariadb::of(nodes, &options, release);
+        let clients = Clients::new(Arc::clone(&mariadb.access), &options, SPACE, Route::Own);
+        let settings = mariadb.settings.clone();
+        Ok(serving(mariadb, &clients, &settings))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
-        if options.flush != Flush::default() {
-            return Err("flush: cannot be set for a server that is already running".to_owned());
-        }
-        // Fall back on the environment variables that MariaDB's own clients read.
-        let said = |name| std::env::var(name).ok().filter(|text| !text.is_empty());
-        let login = Login {
-            user: servers.login.user.or_else(|| said("USER")),
-            password: servers
-                .login
-                .password
-                .or_else(|| said("MYSQL_PWD").map(Password::new)),
-            tls: servers.login.tls,
-        };
-        let access = Arc::new(Access::new(servers.at.clone(), login));
-        let nodes: Vec<Node> = servers.at.iter().map(|at| at.node.clone()).collect();
-        let settings = Settings::read(&access, &nodes, &options);
-        let lacking = [Isolation::Serializable, Isolation::ReadUncommitted];
-        if settings.tidb.is_some() && lacking.contains(&options.isolation) {
-            return Err(format!(
-                "isolation: TiDB does not have the level {}; use --set target.isolation=repeatable-read",
-                options.isolation.word()
-            ));
-        }
-        let others = RunningServers {
-            copies: Copies {
-                access: Arc::clone(&access),
-                nodes,
-                space: servers.space.clone(),
-            },
-            access: Arc::clone(&access),
-            space: servers.space.clone(),
-        };
-        let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, &options, &servers.space, &settings))
+        Self::attached_as(options, servers, None)
+    }
+
+    fn attached_as(
+        options: Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
+        attached::service::<Self>(&options, servers, certificate, Route::Own)
     }
 
     fn variant(options: &Options) -> Option<String> {
@@ -134,11 +135,26 @@ impl kit::Product for Product {
     }
 }
 
+impl Kind for Product {
+    const FLAVOUR: Flavour = Flavour::Mariadb;
+
+    fn excuses() -> Vec<Excuse> {
+        health::excuses()
+    }
+
+    fn leads() -> Vec<String> {
+        health::leads()
+    }
+}
+
 /// Returns the guarantee for transactions, under the name that the checkers use. The guarantee is usually the configured isolation
 /// level, but a cluster guarantees at most snapshot isolation, and TiDB's repeatable read is not the checkers' level of that name.
 fn promise(isolation: Isolation, settings: &Settings) -> &'static str {
     let refuses = settings.snapshot_isolation == Some(true);
+    let all_write = settings.group.is_some_and(|group| group.all_write);
     match isolation {
+        // MySQL's documentation, "Group Replication Limitations": a member does not know the locks of the others.
+        Isolation::RepeatableRead | Isolation::Serializable if all_write => "read-committed",
         // TiDB's documentation, "Transaction Restraints" and "Pessimistic Transaction Mode".
         Isolation::RepeatableRead if settings.tidb == Some(Tidb::Changes) => "read-committed",
         Isolation::RepeatableRead if settings.tidb == Some(Tidb::Refuses) => "snapshot-isolation",
@@ -151,40 +167,34 @@ fn promise(isolation: Isolation, settings: &Settings) -> &'static str {
 
 /// Returns the workloads that the system serves, and the guarantee that it gives for each with these settings. A single
 /// statement reads from one snapshot at every level but read uncommitted.
-fn serving(
+pub(crate) fn serving(
     system: impl System + 'static,
-    access: Arc<Access>,
-    options: &Options,
-    space: &str,
+    clients: &Clients,
     settings: &Settings,
 ) -> Service {
-    let clients = Clients {
-        access,
-        options: Arc::new(options.clone()),
-        space: space.into(),
-    };
+    let options = &*clients.options;
     let level = promise(options.isolation, settings);
     let service = Service::new(system)
         .connecting_within(CONNECTED)
-        .serves_with::<Registers>(&clients)
-        .serves_with::<ListAppend>(&clients)
+        .serves_with::<Registers>(clients)
+        .serves_with::<ListAppend>(clients)
         .promising::<ListAppend>(level)
-        .serves_with::<RwRegister>(&clients)
+        .serves_with::<RwRegister>(clients)
         .promising::<RwRegister>(level)
-        .serves_with::<Banks>(&clients)
+        .serves_with::<Banks>(clients)
         .promising::<Banks>("no-overdraft")
-        .serves_with::<Sets>(&clients)
-        .serves_with::<Counters>(&clients)
-        .serves_with::<Queues>(&clients)
+        .serves_with::<Sets>(clients)
+        .serves_with::<Counters>(clients)
+        .serves_with::<Queues>(clients)
         .promising::<Queues>("exactly-once")
-        .serves_with::<UniqueIds>(&clients)
-        .serves_with::<Snapshots>(&clients)
-        .serves_with::<WriteSkew>(&clients)
+        .serves_with::<UniqueIds>(clients)
+        .serves_with::<Snapshots>(clients)
+        .serves_with::<WriteSkew>(clients)
         .promising::<WriteSkew>(match level {
             "serializable" => "serializable",
             _ => "read-committed",
         });
-    let lags = settings.cluster && !settings.reads_wait;
+    let lags = settings.lags();
     let torn = options.isolation == Isolation::ReadUncommitted;
     let sets = if lags || torn {
         "eventual"
@@ -213,11 +223,8 @@ mod tests {
     #[test]
     fn repeatable_read_promises_what_the_settings_make_of_it() {
         let level = |snapshot_isolation, tidb| {
-            let settings = Settings {
-                snapshot_isolation: Some(snapshot_isolation),
-                tidb,
-                ..Settings::of(&Options::default(), 1)
-            };
+            let mut settings = Settings::of(&Options::default(), 1);
+            (settings.snapshot_isolation, settings.tidb) = (Some(snapshot_isolation), tidb);
             promise(Isolation::RepeatableRead, &settings)
         };
         assert_eq!(level(false, None), "repeatable-read");

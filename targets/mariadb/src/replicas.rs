@@ -1,4 +1,4 @@
-//! Compares the tables of a run on the nodes of a Galera cluster, after the same commit.
+//! Compares the tables of a run on the nodes of a cluster, after the same commit.
 
 use std::{
     hash::{DefaultHasher, Hash as _, Hasher as _},
@@ -12,6 +12,7 @@ use mysql_async::{Conn, Row, prelude::Queryable as _};
 use crate::{
     connection::{Access, Variables},
     errors::words,
+    product::Flavour,
 };
 
 /// The time within which a node must have read all tables.
@@ -19,12 +20,22 @@ const ANSWER: Duration = Duration::from_secs(10);
 
 /// The copies of a run's database on several servers.
 pub(crate) struct Copies {
-    pub(crate) access: Arc<Access>,
-    pub(crate) nodes: Vec<Node>,
-    pub(crate) space: String,
+    flavour: Flavour,
+    access: Arc<Access>,
+    nodes: Vec<Node>,
+    space: String,
 }
 
 impl Copies {
+    pub(crate) fn new(flavour: Flavour, access: &Arc<Access>, nodes: &[Node], space: &str) -> Self {
+        Self {
+            flavour,
+            access: Arc::clone(access),
+            nodes: nodes.to_vec(),
+            space: space.to_owned(),
+        }
+    }
+
     /// Returns these copies, unless there is only one.
     pub(crate) fn several(&self) -> Option<&dyn Replicas> {
         (self.nodes.len() > 1).then_some(self)
@@ -34,15 +45,15 @@ impl Copies {
     async fn digest(&self, node: &Node) -> Result<Option<Digest>, String> {
         let failed = |e| words(&e);
         let mut connection = self.access.connect(node).await?;
-        // A node does not show a commit and report its number at the same moment. With `wsrep_sync_wait`, each statement of this
-        // session waits until the node has done both.
-        for setting in [
-            "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED",
-            "SET SESSION wsrep_sync_wait = 15",
-        ] {
-            connection.query_drop(setting).await.map_err(failed)?;
+        let level = "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED";
+        connection.query_drop(level).await.map_err(failed)?;
+        if self.flavour == Flavour::Mariadb {
+            // A node does not show a commit and report its number at the same moment. With `wsrep_sync_wait`, each statement of
+            // this session waits until the node has done both.
+            let wait = "SET SESSION wsrep_sync_wait = 15";
+            connection.query_drop(wait).await.map_err(failed)?;
         }
-        let Some(before) = position(&mut connection).await? else {
+        let Some(before) = position(self.flavour, &mut connection).await? else {
             return Ok(None);
         };
         let space = &self.space;
@@ -63,7 +74,7 @@ impl Copies {
                 sum = sum.wrapping_add(hasher.finish());
             }
         }
-        let rests = position(&mut connection).await?.as_ref() == Some(&before);
+        let rests = position(self.flavour, &mut connection).await?.as_ref() == Some(&before);
         Ok(rests.then(|| Digest {
             node: node.name.clone(),
             of: format!("the tables of the database {space}"),
@@ -74,7 +85,15 @@ impl Copies {
 }
 
 /// Returns the last commit of a node that is a full member of its cluster.
-async fn position(connection: &mut Conn) -> Result<Option<String>, String> {
+async fn position(flavour: Flavour, connection: &mut Conn) -> Result<Option<String>, String> {
+    if flavour == Flavour::Mysql {
+        let all = connection.query_first::<String, _>("SELECT @@global.gtid_executed");
+        let all = all
+            .await
+            .map_err(|e| words(&e))?
+            .filter(|all| !all.is_empty());
+        return Ok(all.map(|all| format!("GTIDs {}", all.replace('\n', ""))));
+    }
     let ask = "SHOW STATUS WHERE variable_name IN ('wsrep_local_state_comment', 'wsrep_local_state_uuid', 'wsrep_last_committed')";
     let status = Variables::ask(connection, ask).await?;
     let synced = status.get("wsrep_local_state_comment") == Some("Synced");

@@ -1,4 +1,4 @@
-//! The settings of the servers that decide what they promise. They follow from the options if schism starts the servers, and are
+//! The settings of the servers that decide what they promise. They follow from the user's choices if schism starts the servers, and are
 //! read from the servers otherwise.
 
 use std::time::Duration;
@@ -43,6 +43,23 @@ pub(crate) struct Settings {
     /// The default storage engine, if it has no transactions.
     pub(crate) plain_engine: Option<String>,
     pub(crate) tidb: Option<Tidb>,
+    /// Whether a server is a member of a Galera cluster.
+    galera: bool,
+    pub(crate) group: Option<Group>,
+    /// Whether clients read from the replicas of a primary.
+    replica_reads: bool,
+    pub(crate) binary_log: bool,
+    /// The settings because of which a power failure may lose or damage data.
+    pub(crate) unsynced: Vec<&'static str>,
+}
+
+/// The settings of a replication group of MySQL.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Group {
+    /// Whether all members accept writes.
+    pub(crate) all_write: bool,
+    /// Whether a transaction waits until its member has applied all earlier commits.
+    pub(crate) waits: bool,
 }
 
 impl Settings {
@@ -56,6 +73,28 @@ impl Settings {
             flush: options.flush,
             plain_engine: None,
             tidb: None,
+            galera: false,
+            group: None,
+            replica_reads: false,
+            binary_log: false,
+            unsynced: Vec::new(),
+        }
+    }
+
+    /// Returns the settings for servers of which only a primary accepts writes, unless they have told otherwise.
+    pub(crate) fn with_primary(self, replica_reads: bool) -> Self {
+        Self {
+            cluster: self.cluster && self.galera,
+            replica_reads,
+            ..self
+        }
+    }
+
+    /// Returns whether a read may miss a commit that was acknowledged before it began.
+    pub(crate) fn lags(&self) -> bool {
+        match self.group {
+            Some(group) => !group.waits,
+            None => self.replica_reads || self.cluster && !self.reads_wait,
         }
     }
 
@@ -65,7 +104,8 @@ impl Settings {
             let mut connection = access.connect(node).await?;
             let variables = "SHOW SESSION VARIABLES WHERE variable_name IN ('version', 'innodb_snapshot_isolation', \
                  'innodb_flush_log_at_trx_commit', 'default_storage_engine', 'wsrep_on', 'wsrep_sync_wait', 'tidb_txn_mode', \
-                 'tidb_disable_txn_auto_retry')";
+                 'tidb_disable_txn_auto_retry', 'log_bin', 'sync_binlog', 'innodb_doublewrite', 'innodb_flush_method', \
+                 'group_replication_group_name', 'group_replication_single_primary_mode', 'group_replication_consistency')";
             let mut all = Variables::ask(&mut connection, variables).await?;
             if all.is_on("wsrep_on") {
                 let size = "SHOW STATUS WHERE variable_name = 'wsrep_cluster_size'";
@@ -83,7 +123,7 @@ impl Settings {
 
     /// Returns the settings that follow from the variables of the servers that answered. An option that the user has set counts
     /// more, because each session applies it. If the servers differ, the weakest setting counts.
-    fn told(told: &[Variables], servers: usize, options: &Options) -> Self {
+    pub(crate) fn told(told: &[Variables], servers: usize, options: &Options) -> Self {
         let mut settings = Self::of(options, servers);
         let Some(first) = told.first() else {
             return settings;
@@ -110,8 +150,13 @@ impl Settings {
             .find(|f| flushes(*f));
         settings.flush = weakest.unwrap_or_default();
         let engine = first.get("default_storage_engine");
-        let plain = engine.filter(|engine| ["MyISAM", "Aria", "MEMORY"].contains(engine));
+        let is_it = |plain: &&str| engine.is_some_and(|engine| engine.eq_ignore_ascii_case(plain));
+        let plain = ["MyISAM", "Aria", "MEMORY"].into_iter().find(is_it);
         settings.plain_engine = plain.map(str::to_owned);
+        settings.galera = told.iter().any(|server| server.is_on("wsrep_on"));
+        settings.group = group(told);
+        settings.binary_log = told.iter().any(has_binary_log);
+        settings.unsynced = unsynced(told);
         if first.get("version").is_some_and(|v| v.contains("TiDB")) {
             // All servers of TiDB share one copy of the data.
             settings.cluster = false;
@@ -127,6 +172,52 @@ impl Settings {
         }
         settings
     }
+}
+
+fn group(told: &[Variables]) -> Option<Group> {
+    let named = |s: &Variables| {
+        s.get("group_replication_group_name")
+            .is_some_and(|name| !name.is_empty())
+    };
+    let waits = |s: &Variables| {
+        matches!(
+            s.get("group_replication_consistency"),
+            Some("BEFORE" | "BEFORE_AND_AFTER")
+        )
+    };
+    told.iter().any(named).then(|| Group {
+        all_write: told
+            .iter()
+            .any(|s| s.is_off("group_replication_single_primary_mode")),
+        waits: told.iter().all(waits),
+    })
+}
+
+/// As a flag, `log_bin` has the name of the log for its value.
+fn has_binary_log(server: &Variables) -> bool {
+    server.get("log_bin").is_some() && !server.is_off("log_bin")
+}
+
+fn unsynced(told: &[Variables]) -> Vec<&'static str> {
+    let any = |is: fn(&Variables) -> bool| told.iter().any(is);
+    let no_sync = |s: &Variables| {
+        s.get("innodb_flush_method")
+            .is_some_and(|how| how.eq_ignore_ascii_case("nosync"))
+    };
+    let all = [
+        (
+            "sync_binlog is not 1",
+            any(|s| has_binary_log(s) && !s.is_on("sync_binlog")),
+        ),
+        (
+            "innodb_doublewrite is off",
+            any(|s| s.is_off("innodb_doublewrite")),
+        ),
+        ("innodb_flush_method is nosync", any(no_sync)),
+    ];
+    all.into_iter()
+        .filter_map(|(what, holds)| holds.then_some(what))
+        .collect()
 }
 
 #[cfg(test)]

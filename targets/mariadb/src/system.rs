@@ -3,18 +3,21 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Node, Password, Processes,
-    RemoteExt, Replicas, System,
+    Administration, Chore, Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Node,
+    Password, Processes, RemoteExt, Replicas, System, Upgrades,
 };
-use kit::{Login, Server, Tls};
+use kit::Release;
 
 use crate::{
-    Options,
+    Options, chores,
     connection::{Access, Variables},
+    flags,
     health::{self, NO_LAST_COMMIT},
-    product::SPACE,
+    product::{Flavour, SPACE},
     repair::{Patient, Repair, tell_to_continue},
     replicas::Copies,
+    settings::Settings,
+    software::SOFTWARE,
 };
 
 /// The port at which servers serve clients.
@@ -23,29 +26,50 @@ pub const PORT: u16 = 3306;
 const HOME: &str = "/var/lib/schism-mariadb";
 const LOG: &str = "/var/log/schism-mariadb.log";
 const PID_FILE: &str = "/run/schism-mariadb.pid";
-const USER: &str = "schism";
+/// The database user of the clients, on servers that schism starts.
+pub(crate) const USER: &str = "schism";
 
 /// Creates the directory of a node. The script's standard input is the SQL that creates the database user for the clients.
 const PREPARE: &str = r#"
 umask 077
-mkdir -p "$1/data" && cat >"$1/user.sql" && chmod 755 "$1" && chown -R mysql "$1"
+mkdir -p "$1/data" && cat >"$1/user.sql" && chmod 755 "$1" && chown -R "$(id -un mysql 2>/dev/null || echo nobody)" "$1"
 "#;
 
-/// Puts the options of a server into `$@`. Also defines the function `position`, which prints the last commit of a stopped Galera
-/// node.
+/// Installs what a release needs and does not bring: libraries, and for a cluster (`$1`) Galera and the scripts that copy data.
+const COMPLETE: &str = r#"
+PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin:/usr/libexec
+lacking=
+mariadbd --no-defaults --version >/dev/null 2>&1 && { [ -z "$1" ] || command -v wsrep_sst_rsync >/dev/null; } || lacking=mariadb-server
+for provider in "$release"/lib/libgalera_smm.so /usr/lib/galera/libgalera_smm.so /usr/lib*/galera-4/libgalera_smm.so; do [ -e "$provider" ] && break; done
+[ -z "$1" ] || { [ -e "$provider" ] && command -v rsync >/dev/null; } || lacking="$lacking galera-4 rsync"
+[ -z "$lacking" ] || quietly $lacking || { echo "this release of MariaDB needs parts of these packages: $lacking" >&2; exit 1; }
+"#;
+
+/// Puts the options of a server into `$@`, before the settings that follow the named arguments. Also defines the function `position`,
+/// which prints the last commit of a stopped Galera node.
 const OPTIONS: &str = r#"
-home=$1 port=$2 flush=$3 name=$4 address=$5 members=$6 founder=$7
+home=$1 port=$2 name=$3 address=$4 members=$5 founder=$6
+shift 6
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin:/usr/libexec
 data=$home/data
-files="--no-defaults --user=mysql --datadir=$data"
+files="--no-defaults --user=$(stat -c %U "$home") --datadir=$data"
+base=$release
+[ ! -d "$release/usr" ] || base=$release/usr
+[ -z "$release" ] || files="$files --basedir=$base" PATH=$base/scripts:$PATH
+for provider in "$release"/lib/libgalera_smm.so /usr/lib/galera/libgalera_smm.so /usr/lib*/galera-4/libgalera_smm.so; do [ -e "$provider" ] && break; done
+if [ -n "$members" ]; then
+  # The server keeps only the last value of this setting, so the user's options are added to ours.
+  galera='gcache.size=32M;evs.keepalive_period=PT0.5S;evs.suspect_timeout=PT3S;evs.inactive_timeout=PT8S;evs.inactive_check_period=PT0.5S'
+  for setting; do
+    case $setting in --*wsrep[-_]provider[-_]options=*) galera="$galera;${setting#*=}" ;; esac
+  done
+  set -- --wsrep-provider="$provider" --wsrep-cluster-name=schism --wsrep-cluster-address="gcomm://$members" \
+    --wsrep-node-address="$address" --wsrep-node-name="$name" --wsrep-sst-method=rsync --binlog-format=ROW --innodb-autoinc-lock-mode=2 \
+    "$@" --wsrep-provider-options="$galera"
+fi
 set -- $files --port="$port" --bind-address=0.0.0.0 --socket="$home/socket" --pid-file="$home/mariadbd.pid" --skip-name-resolve \
   --max-connections=500 --innodb-buffer-pool-size=128M --innodb-log-file-size=64M --innodb-use-native-aio=0 \
-  --innodb-flush-log-at-trx-commit="$flush" --character-set-server=utf8mb4
-for provider in /usr/lib/galera/libgalera_smm.so /usr/lib*/galera-4/libgalera_smm.so; do [ -e "$provider" ] && break; done
-[ -z "$members" ] ||
-  set -- "$@" --wsrep-on=ON --wsrep-provider="$provider" --wsrep-cluster-name=schism --wsrep-cluster-address="gcomm://$members" \
-    --wsrep-node-address="$address" --wsrep-node-name="$name" --wsrep-sst-method=rsync --binlog-format=ROW --innodb-autoinc-lock-mode=2 \
-    --wsrep-provider-options='gcache.size=32M;evs.keepalive_period=PT0.5S;evs.suspect_timeout=PT3S;evs.inactive_timeout=PT8S;evs.inactive_check_period=PT0.5S'
+  --character-set-server=utf8mb4 "$@"
 position() {
   rm -f "$home/recovery.log"
   mariadbd "$@" --wsrep-recover --log-error="$home/recovery.log" >/dev/null 2>&1
@@ -60,9 +84,16 @@ position() {
 /// The file `founded` records that the first node has already created the cluster. The file `found-again` tells a node to create
 /// the cluster anew from its own data.
 const RUN: &str = r#"
+# Creates the data directory, with those settings that decide its format.
+create() {
+  for setting; do
+    shift
+    case $setting in --innodb* | --loose-innodb* | --lower[-_]case*) set -- "$@" "$setting" ;; esac
+  done
+  mariadb-install-db $files --auth-root-authentication-method=socket --skip-test-db "$@" && mariadbd $files "$@" --bootstrap <"$home/user.sql"
+}
 if [ ! -d "$data/mysql" ]; then
-  { mariadb-install-db $files --auth-root-authentication-method=socket --skip-test-db &&
-    mariadbd $files --bootstrap <"$home/user.sql"; } >"$home/install.log" 2>&1 || { tail -n 5 "$home/install.log" >&2; exit 1; }
+  create "$@" >"$home/install.log" 2>&1 || { grep -m 5 ERROR "$home/install.log" >&2 || tail -n 5 "$home/install.log" >&2; exit 1; }
   # Without this sync, a power failure could lose the newly created system tables and the clients' user.
   sync
 fi
@@ -96,10 +127,26 @@ const CRASH: &str = r#"
 grep -asE '^=== schism starts|\[ERROR\] .* got signal [0-9]+' "$1" | tail -n 1 | sed '/^=== /d'
 "#;
 
+/// Defines the functions that [`chores`] describes. `$1` is the directory of the node.
+const TOOLS: &str = r#"
+home=$1 innodb_tables=innodb_sys_tables
+here() { mariadb --no-defaults --socket="$home/socket" -Nse "SET SESSION lock_wait_timeout = 10; $1"; }
+writer() { here "$1"; }
+"#;
+
+/// Adapts the system tables to a new series, after which the old one may not read them.
+const UPGRADE_TABLES: &str =
+    r#"mariadb-upgrade --no-defaults --socket="$home/socket" --force --skip-write-binlog"#;
+const UPGRADED_AT: &str =
+    r#"stat -c %y "$home"/data/*_upgrade_info 2>/dev/null | sort | tail -n 1"#;
+
 /// MariaDB servers, one on each node.
 pub struct Mariadb {
     nodes: Vec<Node>,
-    flush: &'static str,
+    release: Release,
+    /// The settings that schism chooses and that decide what the servers promise.
+    own: Vec<(&'static str, &'static str)>,
+    pub(crate) settings: Settings,
     password: Password,
     pub(crate) access: Arc<Access>,
     copies: Copies,
@@ -108,25 +155,29 @@ pub struct Mariadb {
 impl Mariadb {
     /// Returns the system with one server on each of these nodes, and with a new random password. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
-        let password = Password::new(format!("{:032x}", rand::random::<u128>()));
-        let login = Login {
-            user: Some(USER.to_owned()),
-            password: Some(password.clone()),
-            tls: Tls::Off,
-        };
-        let at = Server::on_each(&nodes, PORT);
-        let access = Arc::new(Access::new(at, login));
+        Self::of(nodes, options, Release::usual(&SOFTWARE))
+    }
+
+    pub(crate) fn of(nodes: Vec<Node>, options: &Options, release: Release) -> Self {
+        let mut own = vec![("innodb_flush_log_at_trx_commit", options.flush.number())];
+        own.extend((nodes.len() > 1).then_some(("wsrep_on", "ON")));
+        let (access, password) = Access::of_new_servers(&nodes, &release);
         Self {
-            copies: Copies {
-                access: Arc::clone(&access),
-                nodes: nodes.clone(),
-                space: SPACE.to_owned(),
-            },
+            copies: Copies::new(Flavour::Mariadb, &access, &nodes, SPACE),
+            settings: Settings::told(&[flags::variables(&own, &release)], nodes.len(), options),
             access,
-            flush: options.flush.number(),
+            release,
+            own,
             nodes,
             password,
         }
+    }
+
+    /// Returns a command that can use [`TOOLS`].
+    fn tool(&self, script: &str) -> Command {
+        self.release
+            .script(&format!("{TOOLS}{script}"), [HOME])
+            .root()
     }
 
     fn is_cluster(&self) -> bool {
@@ -177,7 +228,9 @@ impl Mariadb {
     fn start_again(&self, cluster: &Cluster) -> Result<(), Error> {
         cluster.on_all(&self.nodes, |node, remote| remote.run(&self.kill(node)))?;
         let last = cluster.on_each(&self.nodes, |node, remote| {
-            let ask = Command::script(&format!("{OPTIONS}{LAST_COMMIT}"), self.arguments(node));
+            let ask = self
+                .release
+                .script(&format!("{OPTIONS}{LAST_COMMIT}"), self.arguments(node));
             let said = remote.run(&ask.root().deadline(Duration::from_secs(30)))?;
             // A node that was killed while it copied data has no last commit to report, so it counts as -1.
             Ok(said.text().trim().parse().unwrap_or(-1))
@@ -218,7 +271,7 @@ impl Mariadb {
     }
 
     /// Returns the arguments of the scripts that begin with [`OPTIONS`].
-    fn arguments(&self, node: &Node) -> [String; 7] {
+    fn arguments(&self, node: &Node) -> Vec<String> {
         let members: Vec<String> = self.nodes.iter().map(|n| n.address.clone()).collect();
         let members = match self.is_cluster() {
             true => members.join(","),
@@ -226,16 +279,13 @@ impl Mariadb {
         };
         let founder = if *node == self.nodes[0] { "yes" } else { "" };
         let port = PORT.to_string();
-        [
-            HOME,
-            &port,
-            self.flush,
-            &node.name,
-            &node.address,
-            &members,
-            founder,
-        ]
-        .map(str::to_owned)
+        let named = [HOME, &port, &node.name, &node.address, &members, founder];
+        let settings = flags::all(&self.own, &self.release, &SOFTWARE);
+        named
+            .map(str::to_owned)
+            .into_iter()
+            .chain(settings)
+            .collect()
     }
 
     /// Checks whether these nodes answer queries and, in a cluster, whether all of them have joined it. An error has the node at
@@ -256,24 +306,22 @@ impl Mariadb {
 }
 
 impl System for Mariadb {
-    kit::one_server_each!(PORT, LOG);
-
     fn name(&self) -> &str {
         "mariadb"
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        let ask = r#"PATH=$PATH:/usr/sbin; mariadbd --no-defaults --version | sed 's/.*Ver \([^ ]*\).*/\1/'"#;
-        let ask = Command::script(ask, [""; 0]).idempotent();
-        let said = cluster.remote(&self.nodes[0].name).run(&ask)?;
-        Ok(said.text().trim().to_owned())
+        self.release.version(cluster)
     }
 
     fn server(&self) -> Option<&str> {
-        Some("mariadbd")
+        self.release.is_usual().then_some("mariadbd")
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
+        if !self.release.is_usual() {
+            return Ok(());
+        }
         let packages: &[&str] = match self.is_cluster() {
             true => &["mariadb-server", "galera-4", "rsync"],
             false => &["mariadb-server"],
@@ -284,6 +332,18 @@ impl System for Mariadb {
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
+        self.release.prepare(cluster)?;
+        if !self.release.is_usual() {
+            let cluster_too = if self.is_cluster() { "yes" } else { "" };
+            let complete = self
+                .release
+                .script(&format!("{}{COMPLETE}", kit::QUIETLY), [cluster_too]);
+            let complete = complete
+                .root()
+                .idempotent()
+                .deadline(Duration::from_secs(300));
+            cluster.on_all(&self.nodes, |_, remote| remote.run(&complete))?;
+        }
         // `FLUSH PRIVILEGES` is needed because this SQL runs with `--bootstrap`, where the server does not load the privileges.
         let user = format!(
             "FLUSH PRIVILEGES;\nCREATE DATABASE {SPACE};\nCREATE USER {USER}@'%' IDENTIFIED BY '{}';\nGRANT ALL ON *.* TO {USER}@'%';\n",
@@ -324,6 +384,35 @@ impl System for Mariadb {
         kit::await_all_healthy("MariaDB", LOG, within, healthy, || self.revive(cluster))
     }
 
+    fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
+        kit::clear(cluster, self, &self.nodes)?;
+        self.release.clear(cluster)
+    }
+
+    fn client_port(&self, _: &Node) -> u16 {
+        PORT
+    }
+
+    fn processes(&self) -> Option<&dyn Processes> {
+        Some(self)
+    }
+
+    fn data_files(&self) -> Option<&dyn DataFiles> {
+        Some(self)
+    }
+
+    fn administration(&self) -> Option<&dyn Administration> {
+        Some(self)
+    }
+
+    fn upgrades(&self) -> Option<&dyn Upgrades> {
+        self.release.upgrades()
+    }
+
+    fn log_files(&self, _: &Node) -> Vec<String> {
+        vec![LOG.to_owned()]
+    }
+
     fn replicas(&self) -> Option<&dyn Replicas> {
         self.copies.several()
     }
@@ -342,12 +431,37 @@ impl System for Mariadb {
 
 impl Daemons for Mariadb {
     fn daemon(&self, node: &Node) -> Daemon {
+        let run = self
+            .release
+            .script(&format!("{OPTIONS}{RUN}"), self.arguments(node));
         Daemon {
-            argv: Command::script(&format!("{OPTIONS}{RUN}"), self.arguments(node)).argv,
+            argv: self.release.daemon(run.argv),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
         }
+    }
+}
+
+impl Administration for Mariadb {
+    fn programs(&self) -> &[&str] {
+        match self.release.is_usual() {
+            true => &["mariadb"],
+            false => &[],
+        }
+    }
+
+    fn chores(&self, node: &Node) -> Vec<Chore> {
+        let mut all = chores::all(&self.settings, |script| self.tool(script));
+        let upgrades = self.release.upgrades();
+        if upgrades.is_some_and(|upgrades| !upgrades.reversible() && upgrades.is_upgraded(node)) {
+            all.push(Chore {
+                name: "upgrade-tables".to_owned(),
+                run: self.tool(UPGRADE_TABLES),
+                look: self.tool(UPGRADED_AT).idempotent(),
+            });
+        }
+        all
     }
 }
 
