@@ -89,6 +89,10 @@ const PASSWORD: &str = "open sesame";
 
 impl Server {
     fn start() -> Self {
+        Self::start_with(&[])
+    }
+
+    fn start_with(flags: &[String]) -> Self {
         let home = tempfile::tempdir().expect("a directory");
         let path = |name: &str| home.path().join(name).display().to_string();
         let data = format!("--datadir={}", path("data"));
@@ -123,6 +127,7 @@ impl Server {
                 "--skip-name-resolve",
             ])
             .arg(format!("--init-file={}", path("first.sql")))
+            .args(flags)
             .stderr(Stdio::null())
             .spawn()
             .expect("setpriv is installed");
@@ -206,4 +211,62 @@ fn an_external_server_keeps_its_own_settings_unless_the_user_sets_them() {
     asked(&[&off[..], &["--time", "60s", "--fail-fast"]].concat())
         .code(1)
         .says("not repeatable-read");
+}
+
+#[test]
+#[ignore = "needs MariaDB and openssl"]
+fn an_external_server_is_reached_with_a_private_authority_and_a_client_certificate() {
+    needs(&PROGRAMS);
+    const MAKE: &str = "
+        new() { name=$1; shift; openssl req -x509 -newkey rsa:2048 -nodes -keyout $name.key -out $name.pem -subj /CN=$name \"$@\"; }
+        new ca && new other && new client -CA ca.pem -CAkey ca.key &&
+          new localhost -CA ca.pem -CAkey ca.key -addext subjectAltName=DNS:localhost && chmod -R a+rX .";
+    let keys = tempfile::tempdir().expect("a directory");
+    let made = Command::new("sh")
+        .args(["-c", MAKE])
+        .current_dir(&keys)
+        .output();
+    assert!(made.expect("there is a shell").status.success());
+    let file = |name: &str| keys.path().join(name).display().to_string();
+    let flags = [
+        ("ca", "ca.pem"),
+        ("cert", "localhost.pem"),
+        ("key", "localhost.key"),
+    ];
+    let server = Server::start_with(&flags.map(|(flag, of)| format!("--ssl-{flag}={}", file(of))));
+    server.ask("ALTER USER app@'%' REQUIRE X509");
+    let shell = Shell::new();
+    let asked = |authority: &str, more: &str| {
+        let (port, ca) = (server.port, file(authority));
+        let url = format!("mariadb://app:open%20sesame@localhost:{port}/shop?ssl-ca={ca}{more}");
+        let mut command = shell.command(&["run", "mariadb", "--at", &url, "--time", "3s"]);
+        crate::support::ended(command.output().expect("schism starts"))
+    };
+    let (cert, key) = (file("client.pem"), file("client.key"));
+    let own = format!("&ssl-cert={cert}&ssl-key={key}");
+    asked("ca.pem", &own).code(0).says("PASS");
+    asked("ca.pem", "").code(4).says("Access denied");
+    asked("other.pem", &own).code(4).says("certificate");
+}
+
+#[cfg(feature = "mysql")]
+mod releases {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, micromamba and a network"]
+    fn mysql_loses_updates_at_repeatable_read_and_its_group_changes_its_primary_safely() {
+        let _alone = root::alone(&["micromamba"]);
+        let shell = Shell::new();
+        let run = |args: &[&str]| shell.judged(&[&["run", "mysql"], args].concat());
+        let repeatable = ["--set", "target.isolation=repeatable-read"];
+        let soon = ["--time", "60s", "--fail-fast"];
+        run(&[&CONTENDED[..], &repeatable, &soon].concat())
+            .code(1)
+            .says("not repeatable-read");
+        let group = ["--lab", "3", "--workload", "set", "--time", "40s"];
+        let faults = ["--faults", "move-leader,maintenance", "--rate", "100/s"];
+        run(&[&group[..], &faults].concat()).code(0).says("PASS");
+        root::assert_nothing_left(shell.path());
+    }
 }

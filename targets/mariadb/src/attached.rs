@@ -26,6 +26,8 @@ use crate::{
 pub(crate) const ATTACHING: Attaching = Attaching {
     schemes: &[("mysql", None), ("mariadb", None)],
     ports: Some([PORT, PORT]),
+    // No option has this name, so a URL may name a database, but a run uses its own.
+    path: Some("database"),
     tls: true,
     certificate: true,
     password: true,

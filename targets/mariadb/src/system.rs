@@ -306,6 +306,8 @@ impl Mariadb {
 }
 
 impl System for Mariadb {
+    kit::one_server_each!(PORT, LOG; release);
+
     fn name(&self) -> &str {
         "mariadb"
     }
@@ -384,33 +386,12 @@ impl System for Mariadb {
         kit::await_all_healthy("MariaDB", LOG, within, healthy, || self.revive(cluster))
     }
 
-    fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
-        kit::clear(cluster, self, &self.nodes)?;
-        self.release.clear(cluster)
-    }
-
-    fn client_port(&self, _: &Node) -> u16 {
-        PORT
-    }
-
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
-    }
-
     fn administration(&self) -> Option<&dyn Administration> {
         Some(self)
     }
 
     fn upgrades(&self) -> Option<&dyn Upgrades> {
         self.release.upgrades()
-    }
-
-    fn log_files(&self, _: &Node) -> Vec<String> {
-        vec![LOG.to_owned()]
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {
