@@ -40,6 +40,7 @@ optional_targets! {
     "kafka" => kafka::Product;
     "mariadb" => mariadb::Product;
     "mongodb" => mongodb::Product;
+    "mysql" => mariadb::mysql::Product;
     "rabbitmq" => rabbitmq::Product;
     "nats" => nats::Product;
     "redis" => redis::Product;
@@ -81,6 +82,7 @@ struct ErasedProduct {
     default_options: Mapping,
     descriptions: &'static [(&'static str, &'static str)],
     run_defaults: &'static [(&'static str, &'static str)],
+    safe: &'static str,
     software: Option<&'static Software>,
     error_classes: &'static [ErrorClass],
 }
@@ -153,6 +155,7 @@ impl RegisteredTarget {
                 default_options,
                 descriptions: P::OPTIONS,
                 run_defaults: P::DEFAULTS,
+                safe: P::SAFE,
                 software: P::SOFTWARE,
                 error_classes: P::ERROR_CLASSES,
             }),
@@ -271,6 +274,11 @@ impl RegisteredTarget {
     /// `("run.time", "2m")`.
     pub(crate) fn run_defaults(&self) -> &'static [(&'static str, &'static str)] {
         self.product.as_ref().map_or(&[], |p| p.run_defaults)
+    }
+
+    /// Returns the setups in which the target keeps its promises, as YAML.
+    pub(crate) fn safe(&self) -> &'static str {
+        self.product.as_ref().map_or("", |p| p.safe)
     }
 
     /// Returns the classes of errors that the target's clients record, apart from those that all targets share.

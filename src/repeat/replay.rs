@@ -9,7 +9,7 @@ use std::{
 };
 
 use history::{Nanos, fault::FaultEvent};
-use nemesis::{Arrangement, Line, Time, Trigger};
+use nemesis::{Arrangement, Cue, Line, Time, Trigger};
 use reports::Report;
 use runner::store::{META, RunDir};
 use serde_yaml::Value;
@@ -213,6 +213,23 @@ impl Replay {
     /// Sets a value of the configuration.
     pub(crate) fn set(&mut self, path: &str, value: impl Into<Value>) -> Result<(), Failure> {
         self.layers.set(path, value.into(), SHRINK)
+    }
+
+    /// Removes the value under these keys, so that its default applies.
+    pub(crate) fn unset(&mut self, keys: &[&str]) {
+        self.layers.unset(keys);
+    }
+
+    /// Returns the values and the seed of each try.
+    pub(crate) fn parts(&self) -> (&Layers, generator::Seed) {
+        (&self.layers, self.seed)
+    }
+
+    /// Returns the moments at which the faults of the script strike.
+    pub(crate) fn moments(&self) -> Result<Vec<String>, Failure> {
+        let lines = self.script()?;
+        let cues = lines.iter().filter_map(|line| line.on?.cue());
+        Ok(cues.map(Cue::moment).collect())
     }
 
     /// Sets the duration of the run. The run stays long enough for each fault that waits for a moment.
