@@ -122,7 +122,7 @@ impl RegisteredTarget {
             product: Some(ErasedProduct {
                 service: |options, nodes| match P::SOFTWARE {
                     Some(software) => P::deployed(
-                        read(options)?,
+                        read_own::<P>(options)?,
                         Release::new(software, read(options)?)?,
                         nodes,
                     ),
@@ -140,15 +140,15 @@ impl RegisteredTarget {
                             "{}: cannot be set for a server that is already running",
                             name.as_str().unwrap_or_default()
                         )),
-                        None => P::attached_as(read(options)?, servers, certificate),
+                        None => P::attached_as(read_own::<P>(options)?, servers, certificate),
                     }
                 },
-                variant: |options| P::variant(&read(options).ok()?),
+                variant: |options| P::variant(&read_own::<P>(options).ok()?),
                 check: |options| {
                     if P::SOFTWARE.is_some() {
                         read::<Deployment>(options)?;
                     }
-                    read::<P::Options>(options).map(drop)
+                    read_own::<P>(options).map(drop)
                 },
                 default_options,
                 descriptions: P::OPTIONS,
@@ -307,6 +307,13 @@ fn defaults<T: Default + serde::Serialize>() -> Mapping {
 
 fn read<T: DeserializeOwned>(options: &Mapping) -> Result<T, String> {
     serde_yaml::from_value(Value::Mapping(options.clone())).map_err(|e| e.to_string())
+}
+
+/// Reads the options that a product declares itself. Those of [`Deployment`] are left out, because the product may refuse them.
+fn read_own<P: Product>(options: &Mapping) -> Result<P::Options, String> {
+    let (known, mut own) = (defaults::<P::Options>(), options.clone());
+    own.retain(|name, _| known.contains_key(name));
+    read(&own)
 }
 
 /// Returns the command that installs this program with the cargo feature of a target.

@@ -137,3 +137,33 @@ fn an_external_server_is_tested_with_a_login_and_left_unchanged() {
     assert!(left.contains("[theirs, zookeeper]"), "{left}");
     asked(&[]).code(4).says("not authorized");
 }
+
+mod releases {
+    use super::*;
+
+    /// The releases are recent, because older ones can lose changes when a follower loses its leader.
+    #[test]
+    #[ignore = "needs root, sshd, java, mvn and a network"]
+    fn a_member_is_replaced_and_the_ensemble_is_upgraded() {
+        let _alone = root::alone(&["java", "mvn"]);
+        let shell = Shell::new();
+        shell.write(
+            "run.yaml",
+            r#"
+target: { adapter: zookeeper, version: "3.9.6", upgrade_to: "3.10.0", tiny: true }
+cluster: { lab: 3 }
+workload: register
+run: { time: 60s, rate: 60/s }
+schedule:
+  script:
+    - { at: 2s, inject: membership@n1, for: 4s }
+    - { at: 40s, inject: { upgrade: { how: rolling } }, for: 1s }
+"#,
+        );
+        shell
+            .judged(&["run", "run.yaml"])
+            .code(0)
+            .says("2 verified, 2 healed");
+        root::assert_nothing_left(shell.path());
+    }
+}

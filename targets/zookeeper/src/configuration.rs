@@ -58,10 +58,13 @@ pub(crate) fn chosen<'a>(settings: &'a Settings, name: &str) -> Option<&'a str> 
     property.or(settings.get(name)).map(String::as_str)
 }
 
-/// Returns the line of a node in the list of members.
+/// Returns the line of a node in the list of members. A server can only be added with all three of its ports.
 pub(crate) fn member(nodes: &[Node], node: &Node) -> String {
     let peer = kit::host_port(&node.address, PEER_PORT);
-    format!("server.{}={peer}:{ELECTION_PORT}", number(nodes, node))
+    format!(
+        "server.{}={peer}:{ELECTION_PORT};{CLIENT_PORT}",
+        number(nodes, node)
+    )
 }
 
 /// Returns the number by which the other servers know a node.
@@ -80,7 +83,10 @@ mod tests {
         let nodes: Vec<Node> = (1..=3).map(node).collect();
         let all = text(&nodes, "/data", &Settings::new());
         assert!(all.contains("\ndataDir=/data\n"), "{all}");
-        assert!(all.ends_with("\nserver.3=10.77.0.3:2888:3888\n"), "{all}");
+        assert!(
+            all.ends_with("\nserver.3=10.77.0.3:2888:3888;2181\n"),
+            "{all}"
+        );
         assert_eq!(number(&nodes, &nodes[2]), 3);
         assert!(!text(&nodes[..1], "/data", &Settings::new()).contains("server."));
     }
