@@ -185,7 +185,13 @@ fn tracks(faults: &Faults, until: Nanos, seed: u64) -> Result<Vec<Track>, BadSpe
             every,
             lasting,
         };
-        Ok(Track::starting(source, seed, first_of_many(&every, seed)))
+        // An upgrade may have no way back, so the first release gets time to write data and to meet other faults.
+        let wait = match track.fault.kind() {
+            crate::Kind::Upgrade => run / 3,
+            _ => Duration::ZERO,
+        };
+        let first = after(first_of_many(&every, seed), wait);
+        Ok(Track::starting(source, seed, first))
     });
     tracks.collect()
 }
