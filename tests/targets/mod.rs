@@ -3,6 +3,7 @@
 
 #[cfg(feature = "cassandra")]
 mod cassandra;
+mod etcd;
 #[cfg(feature = "hdfs")]
 mod hdfs;
 #[cfg(feature = "spark")]

@@ -62,6 +62,35 @@ fn a_server_that_syncs_late_loses_acknowledged_messages_on_power_loss() {
     root::assert_nothing_left(shell.path());
 }
 
+/// Each task of an operator, one after the other.
+const TASKS: &str = "
+target: { adapter: nats, tiny: true }
+cluster: { lab: 3 }
+workload: queue
+run: { time: 60s, rate: 100/s }
+schedule:
+  script:
+    - { at: 1s, inject: { maintenance: { chore: update-streams } }, for: 1s }
+    - { at: 5s, inject: { maintenance: { chore: update-consumers } }, for: 1s }
+    - { at: 9s, inject: { maintenance: { chore: snapshot } }, for: 1s }
+    - { at: 13s, inject: { maintenance: { chore: reload } }, for: 1s }
+    - { at: 17s, inject: { maintenance: { chore: move-meta-leader } }, for: 1s }
+    - { at: 23s, inject: { maintenance: { chore: move-consumer-leaders } }, for: 1s }
+    - { at: 29s, inject: move-leader, for: 1s }
+    - { at: 45s, inject: membership, for: 3s }
+";
+
+#[test]
+#[ignore = "needs root, sshd, nft and nats-server"]
+fn a_queue_keeps_every_message_during_chores_and_changes_of_leaders_and_members() {
+    let _alone = root::alone(&["nats-server"]);
+    let shell = Shell::new();
+    shell.write("nats.yaml", TASKS);
+    let ended = shell.judged(&["run", "nats.yaml"]).code(0);
+    ended.says("8 verified, 8 healed");
+    root::assert_nothing_left(shell.path());
+}
+
 /// A NATS server that requires a password. The server is killed when the thread that started it exits.
 struct Server {
     process: Child,
