@@ -43,3 +43,33 @@ fn mirrored_queues_lose_what_one_side_of_a_partition_acknowledged() {
         .says("mirrored queues keep working on both sides");
     root::assert_nothing_left(shell.path());
 }
+
+mod releases {
+    use super::*;
+
+    /// Every step waits long enough for the one before it.
+    const TASKS: &str = "
+target: { adapter: rabbitmq, version: 4.2.5, tiny: true }
+cluster: { lab: 3 }
+workload: queue
+run: { time: 60s }
+schedule:
+  script:
+    - { at: 5s, inject: { maintenance: { chore: replace-replicas } }, for: 1s }
+    - { at: 25s, inject: move-leader, for: 1s }
+    - { at: 45s, inject: membership@leader, for: 5s }
+";
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, micromamba and a network"]
+    fn quorum_queues_lose_nothing_to_an_operators_tasks() {
+        let _alone = root::alone(&["micromamba"]);
+        let shell = Shell::new();
+        shell.write("tasks.yaml", TASKS);
+        shell
+            .judged(&["run", "tasks.yaml", "--rate", "50/s"])
+            .code(0)
+            .says("3 injected, 3 verified, 3 healed");
+        root::assert_nothing_left(shell.path());
+    }
+}

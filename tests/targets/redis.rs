@@ -204,3 +204,35 @@ fn an_external_server_is_called_with_a_password_and_left_unchanged() {
     assert_eq!(server.ask(&["KEYS", "*"]), "theirs", "schism left keys");
     asked("").code(4).says("NOAUTH");
 }
+
+mod releases {
+    use super::*;
+    use crate::support::page::Page;
+
+    /// Every step waits long enough for the one before it.
+    const TASKS: &str = "
+target: { adapter: redis, version: valkey-9.1.0, tiny: true }
+cluster: { lab: 3 }
+workload: list-append
+run: { time: 70s }
+schedule:
+  script:
+    - { at: 1s, inject: { maintenance: { chore: rewrite } }, for: 1s }
+    - { at: 10s, inject: move-leader, for: 1s }
+    - { at: 40s, inject: membership@leader, for: 5s }
+";
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, micromamba and a network"]
+    fn valkey_loses_nothing_to_an_operators_tasks() {
+        let _alone = root::alone(&["micromamba"]);
+        let shell = Shell::new();
+        shell.write("tasks.yaml", TASKS);
+        shell
+            .judged(&["run", "tasks.yaml", "--rate", "50/s"])
+            .code(0)
+            .says("3 injected, 3 verified, 3 healed");
+        Page::of_latest(shell.path(), "valkey-tasks").says(&["valkey-9.1.0"]);
+        root::assert_nothing_left(shell.path());
+    }
+}

@@ -23,7 +23,7 @@ finish() {
   shift 2
   while :; do
     for host; do
-      said=$(ask "$host" 15 "$expression" 2>&1)
+      said=$(ask "$host" 5 "$expression" 2>&1)
       [ "$said" != "{ok, done}" ] || return 0
       [ "$(date +%s)" -lt $until ] || { echo "$host: ${said:-no answer}" >&2 && return 1; }
     done

@@ -5,6 +5,8 @@
 /// nodes to schism's names for them. Versions before 3.12 have only the functions of Mnesia for their members.
 ///
 /// A replica hands over before it is removed. Otherwise, the next change would be sent to the removed leader, and wait in vain.
+/// Clients can read a stream only at a node that is a member of the stream coordinator. `Resize` makes the coordinator compare its
+/// members with the cluster's now, and not at its next tick.
 pub(super) const DEFINITIONS: &str = r#"
 Queues = fun () ->
   [Q || Q <- rabbit_amqqueue:list(), lists:member(amqqueue:get_type(Q), [rabbit_quorum_queue, rabbit_stream_queue])]
@@ -31,17 +33,28 @@ Shrink = fun () ->
   end
 end,
 Missing = fun () -> Has = [Name(Q) || Q <- Copied()], [Q || Q <- Queues(), not lists:member(Name(Q), Has)] end,
+Resize = fun () ->
+  [catch ra:cast_aux_command({rabbit_stream_coordinator, At}, maybe_resize_coordinator_cluster) || At <- Members()]
+end,
+Replica = fun (Q) ->
+  case IsStream(Q) of
+    true -> catch rabbit_stream_coordinator:local_pid(maps:get(name, amqqueue:get_type_state(Q)));
+    false -> {ok, whereis(element(1, amqqueue:get_pid(Q)))}
+  end
+end,
 Grow = fun () ->
+  Resize(),
   Said = [rabbit_quorum_queue:grow(Subject, <<".*">>, <<".*">>, all)
     | [rabbit_stream_queue:add_replica(<<"/">>, Name(Q), Subject) || Q <- Missing(), IsStream(Q)]],
-  Unless(Missing(), {lacks_replicas, Said})
+  Runs = fun ({ok, Process}) -> is_pid(Process); (_) -> false end,
+  Unless(Missing() ++ [Q || Q <- Copied(), not Runs(Replica(Q))], {lacks_replicas, Said})
 end,
 "#;
 
 /// Takes all replicas away from the subject.
 pub(super) const SHRINK: &str = "Shrink().";
 
-/// Gives the subject a replica of each queue and stream, once it serves in a cluster.
+/// Gives the subject a replica of each queue and stream, once it serves in a cluster. It runs on the subject.
 pub(super) const GROW: &str = r#"
 case rabbit:is_running() andalso length(Members()) > 1 of true -> Grow(); false -> not_in_a_cluster end.
 "#;
@@ -52,6 +65,7 @@ done = Shrink(),
 Answer = lists:member(Subject, Members()) andalso
   try rabbit_db_cluster:forget_member(Subject, false) catch error:undef -> rabbit_mnesia:forget_cluster_node(Subject, false) end,
 catch rabbit_stream_coordinator:forget_node(Subject),
+Resize(),
 [_ | _] = Left = Members(),
 Unless([Member || Member <- Left, Member =:= Subject], {still_a_member, Answer}).
 "#;
@@ -76,16 +90,14 @@ pub(super) const LEADS: &str = r#"
 case Copied() =/= [] andalso lists:all(Led, Copied()) of true -> leads; false -> follows end.
 "#;
 
-/// Replaces the subject's replicas by new ones, which copy the messages from the leaders.
-pub(super) const REPLACE_REPLICAS: &str = "case Shrink() of done -> Grow(); Kept -> Kept end.";
+/// Makes the subject itself repeat [`GROW`] for five minutes, so that it gets its replicas back after another fault has ended.
+pub(super) const KEEP_GROWING: &str = r#"
+Again = fun Loop(Tries) -> (catch Grow()) =:= done orelse Tries =:= 0 orelse begin timer:sleep(2000), Loop(Tries - 1) end end,
+spawn(fun () -> Again(150) end).
+"#;
 
 /// Identifies the processes of the subject's replicas.
-pub(super) const REPLICAS: &str = r#"
-erlang:phash2([case IsStream(Q) of
-  true -> catch rabbit_stream_coordinator:local_pid(maps:get(name, amqqueue:get_type_state(Q)));
-  false -> whereis(element(1, amqqueue:get_pid(Q)))
-end || Q <- Copied()]).
-"#;
+pub(super) const REPLICAS: &str = "erlang:phash2(lists:map(Replica, Copied())).";
 
 /// Begins a new write-ahead log for the quorum queues. The old one is then moved into their segments.
 pub(super) const ROLL_LOG: &str = "rabbit_quorum_queue:wal_force_roll_over(node()), done.";

@@ -19,17 +19,29 @@ impl Rabbitmq {
         let name = |node: &Node| format!("'{}' => {:?}", configuration::name(node), node.name);
         let names = Vec::from_iter(self.nodes.iter().map(name)).join(", ");
         let subject = configuration::name(subject);
-        format!("Subject = '{subject}', Names = #{{{names}}},{}{expression}", erlang::DEFINITIONS)
+        format!(
+            "Subject = '{subject}', Names = #{{{names}}},{}{expression}",
+            erlang::DEFINITIONS
+        )
     }
 
     /// Returns the command that does a task about `subject`, on the node that runs the command.
     fn task(&self, subject: &Node, expression: &str) -> Command {
-        self.call("", ["finish", "12", &self.about(subject, expression), "127.0.0.1"])
+        self.call(
+            "",
+            [
+                "finish",
+                "20",
+                &self.about(subject, expression),
+                "127.0.0.1",
+            ],
+        )
     }
 
     /// Returns the command that prints the value of an expression about a node, on that node.
     fn look(&self, node: &Node, expression: &str) -> Command {
-        self.call("", ["value", &self.about(node, expression)]).idempotent()
+        self.call("", ["value", &self.about(node, expression)])
+            .idempotent()
     }
 
     /// Returns the command that calls a function of `members.sh`. The addresses of `others` are its last arguments.
@@ -64,9 +76,6 @@ impl Administration for Rabbitmq {
         if self.options.queues == Queues::Quorum {
             all.push(("roll-log", erlang::ROLL_LOG, erlang::LOGS));
         }
-        if self.is_replicated() {
-            all.push(("replace-replicas", erlang::REPLACE_REPLICAS, erlang::REPLICAS));
-        }
         if self.release.upgrades().is_some() {
             all.push(("enable-features", erlang::ENABLE_FEATURES, erlang::FEATURES));
         }
@@ -75,13 +84,23 @@ impl Administration for Rabbitmq {
             run: self.task(node, run),
             look: self.look(node, look),
         };
-        all.into_iter().map(chore).collect()
+        let replace = self.is_replicated().then(|| {
+            let steps = [erlang::SHRINK, erlang::GROW, erlang::KEEP_GROWING];
+            let [shrink, grow, later] = steps.map(|step| self.about(node, step));
+            Chore {
+                name: "replace-replicas".to_owned(),
+                run: self.change(&["replace", &shrink, &grow, &later], &[]),
+                look: self.look(node, erlang::REPLICAS),
+            }
+        });
+        all.into_iter().map(chore).chain(replace).collect()
     }
 }
 
 impl Membership for Rabbitmq {
     fn remove(&self, member: &Node, others: &[Node]) -> Command {
-        let [shrink, forget] = [erlang::SHRINK, erlang::FORGET].map(|task| self.about(member, task));
+        let [shrink, forget] =
+            [erlang::SHRINK, erlang::FORGET].map(|task| self.about(member, task));
         let call = ["remove", &line(&self.kill(member)), &shrink, &forget];
         self.change(&call, others).deadline(CHANGE)
     }

@@ -35,7 +35,8 @@ add() {
   shift
   configure "$@" && find data -mindepth 1 -delete && sync -f data redis.conf && sh -c "$start" || exit 1
   enter "$@"
-  await 30 "the server does not copy the data" copied
+  # If the copy fails, the health check at the end of the run says so. An older release may be unable to read it.
+  (await 15 "the server has not copied the data yet" copied)
   await 20 "the others do not know this node" remembered "$@"
 }
 copied() { [ "$(field "$me" master_link_status)" = up ]; }

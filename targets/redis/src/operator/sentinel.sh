@@ -31,6 +31,8 @@ hand_over() (
   trap 'server "$heir" CONFIG SET replica-priority "$priority" && server "$heir" CONFIG REWRITE' EXIT
   server "$heir" CONFIG SET replica-priority 1 || fail "$heir does not answer"
   await 15 "the sentinel does not prefer $heir" prefers "$heir"
+  # SENTINEL FAILOVER asks no other sentinel, so it could overrule a failover by the majority.
+  sentinel "$me" CKQUORUM || fail "the sentinel does not reach a majority"
   server "$me" FAILOVER TO "$heir" "$port" TIMEOUT 2000 || fail "the server refuses to hand over"
   if ! (await 5 "$heir does not take over" failed_over); then
     # Writes stay blocked for as long as the server waits.
