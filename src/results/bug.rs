@@ -99,7 +99,7 @@ fn describe(config: &Config, facts: &mut Facts) {
     }
     .to_owned();
     if let Ok(workload) = subject::named(config.workload.0) {
-        facts.load = format!("Their workload is {}: {}.", workload.name, workload.about.trim_end_matches('.'));
+        facts.load = format!("Their workload is {} ({}).", workload.name, workload.about.trim_end_matches('.'));
     }
     let Some(target) = target.filter(|target| target.kind != TargetKind::Adapter) else {
         return;
