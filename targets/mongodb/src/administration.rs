@@ -1,7 +1,7 @@
 //! Administers a running replica set: moves the primary, does chores, and removes and adds members. The work is done on the nodes,
 //! by the programs in the folder `node`.
 
-use std::time::Duration;
+use std::{sync::atomic::Ordering, time::Duration};
 
 use control::{Administration, Chore, Command, Daemons as _, Membership, Node, Processes as _, quote};
 
@@ -18,6 +18,14 @@ const CHORES: [&str; 5] = ["checkpoint", "compact", "validate", "index", "alter-
 const FINALIZE: &str = "finalize-upgrade";
 
 impl Mongodb {
+    /// Returns whether all nodes run a release from which there is no way back. Before the start, says whether that may come to be.
+    fn can_finalize(&self) -> bool {
+        self.release.upgrades().is_some_and(|upgrades| {
+            let done = self.nodes.iter().all(|node| upgrades.is_upgraded(node));
+            !upgrades.reversible() && (done || !self.started.load(Ordering::Relaxed))
+        })
+    }
+
     /// Returns the command for a verb of `admin.py`.
     fn admin(&self, verb: &str, node: &Node, chore: Option<&str>) -> Command {
         let nodes = self.nodes.iter().map(|node| format!("{}={}", node.name, node.address));
@@ -41,13 +49,12 @@ impl Administration for Mongodb {
     }
 
     fn chores(&self, node: &Node) -> Vec<Chore> {
-        let one_way = self.release.upgrades().is_some_and(|upgrades| !upgrades.reversible());
         let chore = |name: &str| Chore {
             name: name.to_owned(),
             run: self.admin("run", node, Some(name)),
             look: self.admin("look", node, Some(name)),
         };
-        CHORES.into_iter().chain(one_way.then_some(FINALIZE)).map(chore).collect()
+        CHORES.into_iter().chain(self.can_finalize().then_some(FINALIZE)).map(chore).collect()
     }
 }
 

@@ -1,6 +1,6 @@
 //! Runs MongoDB on its nodes, as a replica set. If the primary is lost, a majority of the members elects a new one.
 
-use std::{sync::Arc, time::Duration};
+use std::{sync::{Arc, atomic::{AtomicBool, Ordering}}, time::Duration};
 
 use control::{
     Administration, Membership, Upgrades, Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
@@ -35,6 +35,7 @@ const CONFIGURATION: &str = "mongod.conf";
 pub struct Mongodb {
     pub(crate) nodes: Vec<Node>,
     pub(crate) release: Release,
+    pub(crate) started: AtomicBool,
     key: Password,
     pub(crate) access: Arc<Access>,
 }
@@ -59,6 +60,7 @@ impl Mongodb {
         Self {
             access: Arc::new(Access::to_ours(at, login)),
             release,
+            started: AtomicBool::new(false),
             nodes,
             key,
         }
@@ -82,6 +84,7 @@ impl System for Mongodb {
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
         self.release.prepare(cluster)?;
+        self.started.store(true, Ordering::Relaxed);
         let settings = self.release.settings();
         let file = configuration::file(settings);
         let files = [("key", self.key.reveal()), (CONFIGURATION, file.as_str())];
