@@ -57,7 +57,8 @@ const CREATE: &str = r#"
 home=$1
 binaries postgres && cd "$home" || exit 1
 rm -f password && (umask 077 && sed 's/.*://' pgpass >password) && chown "$user" password || exit 1
-as_user "$bin/initdb" -D "$home/data" -U postgres --pwfile=password --auth-local=trust --auth-host=scram-sha-256 \
+# initdb stores the time zone, and a later release may lack its file. GMT needs none.
+as_user env TZ=GMT "$bin/initdb" -D "$home/data" -U postgres --pwfile=password --auth-local=trust --auth-host=scram-sha-256 \
   --no-locale -E UTF8 --wal-segsize="$2" >initdb.log 2>&1 || { tail -n 5 initdb.log >&2; exit 1; }
 rm -f password
 printf 'host all all all scram-sha-256\nhost replication all all scram-sha-256\n' >>data/pg_hba.conf
