@@ -41,7 +41,7 @@ impl Administration for Mongodb {
     }
 
     fn move_leader(&self, _: &Node, to: &Node) -> Option<Command> {
-        Some(self.admin("lead", to, None).deadline(Duration::from_secs(60)))
+        Some(self.admin("lead", to, None).deadline(Duration::from_secs(75)))
     }
 
     fn leads(&self, node: &Node) -> Option<Command> {

@@ -67,6 +67,16 @@ def step_down(server: Server) -> None:
 
 def lead(node: str) -> None:
     """Makes a node the primary. The other secondaries do not stand for election meanwhile."""
+
+    def stands() -> bool:
+        status = primary().call("admin", replSetGetStatus=1)
+        states = {one["name"]: one["stateStr"] for one in status["members"]}
+        votes = status["votingMembersCount"] >= min(len(states), VOTERS)
+        return votes and states.get(host(node)) in ("PRIMARY", "SECONDARY")
+
+    # A primary that is asked to step down takes no writes until another member can take over. A new member can do so only after
+    # its initial sync, when it has got its vote.
+    until(stands, f"see {NAMES[node]} as a secondary with a vote")
     others = [server.log_in() for server in reachable() if server.address != node and server.hello.get("secondary")]
 
     def leads() -> bool:
