@@ -3,7 +3,9 @@
 
 use std::{sync::atomic::Ordering, time::Duration};
 
-use control::{Administration, Chore, Command, Daemons as _, Membership, Node, Processes as _, quote};
+use control::{
+    Administration, Chore, Command, Daemons as _, Membership, Node, Processes as _, quote,
+};
 
 use crate::{Mongodb, system::HOME};
 
@@ -13,7 +15,13 @@ pub(crate) const PROGRAMS: [(&str, &str); 2] = [
     ("admin.py", include_str!("node/admin.py")),
 ];
 
-const CHORES: [&str; 5] = ["checkpoint", "compact", "validate", "index", "alter-collection"];
+const CHORES: [&str; 5] = [
+    "checkpoint",
+    "compact",
+    "validate",
+    "index",
+    "alter-collection",
+];
 /// The chore after which the older release can no longer read the data.
 const FINALIZE: &str = "finalize-upgrade";
 
@@ -28,10 +36,15 @@ impl Mongodb {
 
     /// Returns the command for a verb of `admin.py`.
     fn admin(&self, verb: &str, node: &Node, chore: Option<&str>) -> Command {
-        let nodes = self.nodes.iter().map(|node| format!("{}={}", node.name, node.address));
+        let nodes = self
+            .nodes
+            .iter()
+            .map(|node| format!("{}={}", node.name, node.address));
         let (program, nodes) = (format!("{HOME}/admin.py"), Vec::from_iter(nodes).join(","));
         let words = ["python3", "-B", &program, &nodes, verb, &node.address];
-        Command::new(words.into_iter().chain(chore)).root().idempotent()
+        Command::new(words.into_iter().chain(chore))
+            .root()
+            .idempotent()
     }
 }
 
@@ -41,7 +54,10 @@ impl Administration for Mongodb {
     }
 
     fn move_leader(&self, _: &Node, to: &Node) -> Option<Command> {
-        Some(self.admin("lead", to, None).deadline(Duration::from_secs(75)))
+        Some(
+            self.admin("lead", to, None)
+                .deadline(Duration::from_secs(75)),
+        )
     }
 
     fn leads(&self, node: &Node) -> Option<Command> {
@@ -54,7 +70,11 @@ impl Administration for Mongodb {
             run: self.admin("run", node, Some(name)),
             look: self.admin("look", node, Some(name)),
         };
-        CHORES.into_iter().chain(self.can_finalize().then_some(FINALIZE)).map(chore).collect()
+        CHORES
+            .into_iter()
+            .chain(self.can_finalize().then_some(FINALIZE))
+            .map(chore)
+            .collect()
     }
 }
 

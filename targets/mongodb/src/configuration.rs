@@ -33,9 +33,17 @@ const OWN: &[(&str, &str)] = &[
 
 /// Returns the configuration file of a server.
 pub(crate) fn file(chosen: &Settings) -> String {
-    let (data, key, port) = (format!("{HOME}/data"), format!("{HOME}/key"), PORT.to_string());
+    let (data, key, port) = (
+        format!("{HOME}/data"),
+        format!("{HOME}/key"),
+        PORT.to_string(),
+    );
     let mut all = BTreeMap::from_iter(OWN.iter().copied());
-    all.extend([("storage.dbPath", data.as_str()), ("security.keyFile", key.as_str()), ("net.port", port.as_str())]);
+    all.extend([
+        ("storage.dbPath", data.as_str()),
+        ("security.keyFile", key.as_str()),
+        ("net.port", port.as_str()),
+    ]);
     for (name, value) in chosen.iter().filter(|(name, _)| !name.starts_with(OF_SET)) {
         all.insert(name.trim_start_matches("setParameter."), value);
     }
@@ -60,7 +68,9 @@ pub(crate) fn of_set(chosen: &Settings) -> Document {
             continue;
         };
         let number = value.parse().map(Bson::Int64).ok();
-        let value = number.or(value.parse().map(Bson::Boolean).ok()).unwrap_or_else(|| value.as_str().into());
+        let value = number
+            .or(value.parse().map(Bson::Boolean).ok())
+            .unwrap_or_else(|| value.as_str().into());
         match name.strip_prefix("settings.") {
             Some(name) => settings.insert(name, value),
             None => set.insert(name, value),
@@ -73,7 +83,10 @@ pub(crate) fn of_set(chosen: &Settings) -> Document {
 /// Returns whether a write with the concern `majority` waits for the journal.
 pub(crate) fn journals(chosen: &Settings) -> bool {
     let set = of_set(chosen);
-    !matches!(set.get("writeConcernMajorityJournalDefault"), Some(Bson::Boolean(false) | Bson::Int64(0)))
+    !matches!(
+        set.get("writeConcernMajorityJournalDefault"),
+        Some(Bson::Boolean(false) | Bson::Int64(0))
+    )
 }
 
 #[cfg(test)]
@@ -88,13 +101,23 @@ mod tests {
             ("rs.settings.electionTimeoutMillis", "700"),
             ("rs.writeConcernMajorityJournalDefault", "false"),
         ];
-        let chosen = Settings::from(chosen.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        let chosen =
+            Settings::from(chosen.map(|(name, value)| (name.to_owned(), value.to_owned())));
         let file = file(&chosen);
         assert!(file.contains("\nreplication.oplogSizeMB: '9'\n"), "{file}");
-        assert!(file.ends_with("\n  transactionLifetimeLimitSeconds: 'it''s'\n"), "{file}");
+        assert!(
+            file.ends_with("\n  transactionLifetimeLimitSeconds: 'it''s'\n"),
+            "{file}"
+        );
         assert!(!file.contains("'200'") && !file.contains(OF_SET), "{file}");
         let set = of_set(&chosen);
-        assert_eq!(set.get_document("settings").unwrap().get_i64("electionTimeoutMillis").ok(), Some(700));
+        assert_eq!(
+            set.get_document("settings")
+                .unwrap()
+                .get_i64("electionTimeoutMillis")
+                .ok(),
+            Some(700)
+        );
         assert!(!journals(&chosen) && journals(&Settings::new()));
     }
 }

@@ -1,7 +1,13 @@
 //! Opens connections to MongoDB: selects the servers, the user, and the encryption. The driver finds the primary, and switches if
 //! another server becomes the primary.
 
-use std::{fs::{self, File}, io::{self, Write as _}, os::fd::AsRawFd as _, sync::Arc, time::Duration};
+use std::{
+    fs::{self, File},
+    io::{self, Write as _},
+    os::fd::AsRawFd as _,
+    sync::Arc,
+    time::Duration,
+};
 
 use kit::{ClientCertificate, ConnectError, Encryption, Login, Node, Server, Tls};
 use mongodb::{
@@ -9,7 +15,8 @@ use mongodb::{
     error::Error,
     event::{EventHandler, sdam::SdamEvent},
     options::{
-        AuthMechanism, ClientOptions, Credential, DatabaseOptions, SelectionCriteria, ServerAddress, TlsOptions,
+        AuthMechanism, ClientOptions, Credential, DatabaseOptions, SelectionCriteria,
+        ServerAddress, TlsOptions,
     },
 };
 
@@ -50,14 +57,24 @@ impl Access {
     }
 
     /// Creates an `Access` for existing servers, which schism did not start.
-    pub(crate) fn to_others(servers: Vec<Server>, login: Login, source: &str, certificate: Option<ClientCertificate>) -> Result<Self, String> {
-        let encryption = Encryption { tls: login.tls.clone(), certificate };
+    pub(crate) fn to_others(
+        servers: Vec<Server>,
+        login: Login,
+        source: &str,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Self, String> {
+        let encryption = Encryption {
+            tls: login.tls.clone(),
+            certificate,
+        };
         // The driver reads the files only when it connects, and does not say which one is unfit.
         encryption.openssl()?;
         let identity = encryption.certificate.as_ref().map(joined).transpose();
         let identity = identity.map_err(|e| format!("cert: cannot join it with its key: {e}"))?;
         if source == EXTERNAL && (identity.is_none() || login.password.is_some()) {
-            return Err(format!("auth_source: {EXTERNAL} needs target.cert, and no password"));
+            return Err(format!(
+                "auth_source: {EXTERNAL} needs target.cert, and no password"
+            ));
         }
         Ok(Self {
             servers,
@@ -178,7 +195,8 @@ fn encryption(tls: &Tls, identity: Option<&File>) -> Option<mongodb::options::Tl
             .allow_invalid_hostnames(true)
             .build(),
     };
-    options.cert_key_file_path = identity.map(|file| format!("/proc/self/fd/{}", file.as_raw_fd()).into());
+    options.cert_key_file_path =
+        identity.map(|file| format!("/proc/self/fd/{}", file.as_raw_fd()).into());
     Some(options.into())
 }
 

@@ -19,7 +19,11 @@ const BEHIND: u32 = 1;
 const ANSWER: Duration = Duration::from_secs(5);
 
 /// Creates a replica set from the servers on these nodes, which must be running. `set` has the rest of its configuration.
-pub(crate) async fn begin(access: &Access, nodes: &[Node], mut set: Document) -> Result<(), String> {
+pub(crate) async fn begin(
+    access: &Access,
+    nodes: &[Node],
+    mut set: Document,
+) -> Result<(), String> {
     let member = |(at, node): (usize, &Node)| {
         let votes = i32::from(at < VOTERS);
         doc! { "_id": at as i64, "host": address(node), "votes": votes, "priority": votes }

@@ -15,17 +15,41 @@ pub(crate) const SOFTWARE: Software = Software {
     version: r#"said=$(mongod --version) && printf '%s\n' "$said" | sed -n 's/^db version v//p'"#,
     tiny: &[
         Tiny::new("storage.syncPeriodSecs", "1", "checkpoints"),
-        Tiny::new("storage.wiredTiger.engineConfig.configString", "log=(file_max=100KB)", "new journal files"),
+        Tiny::new(
+            "storage.wiredTiger.engineConfig.configString",
+            "log=(file_max=100KB)",
+            "new journal files",
+        ),
         Tiny::new(
             "storage.wiredTiger.collectionConfig.configString",
             "leaf_page_max=4KB,memory_page_max=8KB",
             "splits and evictions of pages",
         ),
-        Tiny::new("minSnapshotHistoryWindowInSeconds", "1", "removal of old versions"),
-        Tiny::new("replBatchLimitOperations", "8", "ends of batches on secondaries"),
-        Tiny::new("collectionClonerBatchSize", "2", "batches in an initial sync"),
-        Tiny::new("internalQueryExecYieldIterations", "2", "queries that yield their locks"),
-        Tiny::new("logicalSessionRefreshMillis", "2000", "refreshes of sessions"),
+        Tiny::new(
+            "minSnapshotHistoryWindowInSeconds",
+            "1",
+            "removal of old versions",
+        ),
+        Tiny::new(
+            "replBatchLimitOperations",
+            "8",
+            "ends of batches on secondaries",
+        ),
+        Tiny::new(
+            "collectionClonerBatchSize",
+            "2",
+            "batches in an initial sync",
+        ),
+        Tiny::new(
+            "internalQueryExecYieldIterations",
+            "2",
+            "queries that yield their locks",
+        ),
+        Tiny::new(
+            "logicalSessionRefreshMillis",
+            "2000",
+            "refreshes of sessions",
+        ),
     ],
     upgrade,
     restarts_within: Duration::from_secs(6),
@@ -60,7 +84,12 @@ mod tests {
     fn an_upgrade_skips_no_major_release() {
         let way = |from: &str, to: &str| upgrade(&Version::new(from), &Version::new(to)).ok();
         assert_eq!(way("6.0.16", "6.0.2"), Some(Way::Reversible));
-        for (from, to) in [("7.0.1", "8.0.1"), ("8.0.1", "8.3.1"), ("5.3.2", "6.0.0"), ("5.1.1", "5.2.0")] {
+        for (from, to) in [
+            ("7.0.1", "8.0.1"),
+            ("8.0.1", "8.3.1"),
+            ("5.3.2", "6.0.0"),
+            ("5.1.1", "5.2.0"),
+        ] {
             assert_eq!(way(from, to), Some(Way::OneWay), "{from} {to}");
             assert_eq!(way(to, from), None, "{to} {from}");
         }

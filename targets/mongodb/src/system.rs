@@ -1,15 +1,24 @@
 //! Runs MongoDB on its nodes, as a replica set. If the primary is lost, a majority of the members elects a new one.
 
-use std::{sync::{Arc, atomic::{AtomicBool, Ordering}}, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use control::{
-    Administration, Membership, Upgrades, Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
-    RemoteExt, System,
+    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Membership, Node,
+    Password, Primaries, Processes, RemoteExt, System, Upgrades,
 };
 use kit::{Digest, Excuse, Excused, Login, Release, Replicas, Server, Tls};
 use mongodb::bson::doc;
 
-use crate::{Options, administration::PROGRAMS, configuration, connection::Access, digests, errors::words, replica_set, software};
+use crate::{
+    Options, administration::PROGRAMS, configuration, connection::Access, digests, errors::words,
+    replica_set, software,
+};
 
 /// The port on which each server listens for clients and for the other servers.
 pub const PORT: u16 = 27017;
@@ -96,7 +105,8 @@ impl System for Mongodb {
             remote.run(&Processes::start(self, node))
         })?;
         let begin = || {
-            let begun = replica_set::begin(&self.access, &self.nodes, configuration::of_set(settings));
+            let begun =
+                replica_set::begin(&self.access, &self.nodes, configuration::of_set(settings));
             kit::block_on(kit::within(BEGIN, begun))
         };
         let runs = || kit::all_run(cluster, self, &self.nodes);
@@ -182,7 +192,9 @@ impl Daemons for Mongodb {
     fn daemon(&self, _: &Node) -> Daemon {
         let file = format!("{HOME}/{CONFIGURATION}");
         Daemon {
-            argv: self.release.daemon(vec!["mongod".to_owned(), "--config".to_owned(), file]),
+            argv: self
+                .release
+                .daemon(vec!["mongod".to_owned(), "--config".to_owned(), file]),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),

@@ -68,7 +68,11 @@ impl Postgres {
 impl Administration for Postgres {
     fn programs(&self) -> &[&str] {
         // Another release may bring its own.
-        if self.release.is_usual() { &["psql"] } else { &[] }
+        if self.release.is_usual() {
+            &["psql"]
+        } else {
+            &[]
+        }
     }
 
     /// Returns a command that makes a standby the primary, as PostgreSQL's documentation describes. The old primary is shut down
@@ -108,7 +112,10 @@ impl Administration for Postgres {
     fn chores(&self, node: &Node) -> Vec<Chore> {
         let all = chores::ALL.iter().map(|chore| Chore {
             name: chore.name.to_owned(),
-            run: self.ask(self.anywhere(), &format!("{}{}", chores::PREAMBLE, chore.run)),
+            run: self.ask(
+                self.anywhere(),
+                &format!("{}{}", chores::PREAMBLE, chore.run),
+            ),
             look: self.ask(self.anywhere(), chore.look),
         });
         all.chain(self.upgrade(node)).collect()

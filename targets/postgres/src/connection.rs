@@ -87,7 +87,12 @@ impl Drop for Connection {
 
 impl Access {
     /// Creates an `Access` from the user's settings. `Err` says what is wrong with the certificates.
-    pub(crate) fn new(at: Vec<Server>, login: &Login, certificate: Option<ClientCertificate>, database: &str) -> Result<Self, String> {
+    pub(crate) fn new(
+        at: Vec<Server>,
+        login: &Login,
+        certificate: Option<ClientCertificate>,
+        database: &str,
+    ) -> Result<Self, String> {
         let tls = login.tls.clone();
         let context = kit::Encryption { tls, certificate }.openssl()?;
         let user = login.user.clone().unwrap_or_else(|| "postgres".to_owned());
@@ -96,7 +101,10 @@ impl Access {
                 "" => user.clone(),
                 database => database.to_owned(),
             },
-            tls: context.map(|context| Encryption { context: context.build(), verify: login.tls != Tls::Unverified }),
+            tls: context.map(|context| Encryption {
+                context: context.build(),
+                verify: login.tls != Tls::Unverified,
+            }),
             password: login.password.clone(),
             servers: at,
             user,

@@ -69,15 +69,26 @@ pub(crate) struct Replay {
 
 impl Replay {
     /// Succeeds if the cluster is [`whole`], and all standbys have reached the goal.
-    pub(crate) fn caught_up(&mut self, positions: Vec<(Node, Result<Position, String>)>) -> Result<(), Unhealthy> {
+    pub(crate) fn caught_up(
+        &mut self,
+        positions: Vec<(Node, Result<Position, String>)>,
+    ) -> Result<(), Unhealthy> {
         whole(positions.clone())?;
-        let all = positions.into_iter().filter_map(|(node, position)| Some((node, position.ok()?)));
+        let all = positions
+            .into_iter()
+            .filter_map(|(node, position)| Some((node, position.ok()?)));
         let (leaders, standbys): (Vec<_>, Vec<_>) = all.partition(|(_, position)| position.leads);
         let (leader, now) = &leaders[0];
         let kept = self.goal.filter(|(timeline, _)| *timeline == now.timeline);
         let (_, goal) = *self.goal.insert(kept.unwrap_or((now.timeline, now.log)));
-        match standbys.into_iter().find(|(_, position)| position.replayed < goal) {
-            Some((node, _)) => Err((node, format!("it has not replayed the log of the primary {leader}"))),
+        match standbys
+            .into_iter()
+            .find(|(_, position)| position.replayed < goal)
+        {
+            Some((node, _)) => Err((
+                node,
+                format!("it has not replayed the log of the primary {leader}"),
+            )),
             None => Ok(()),
         }
     }
@@ -150,9 +161,18 @@ mod tests {
         let mut replay = Replay::default();
         let mut ill = |log, replayed| {
             let states = [at(1, &["n2"]), at(0, &[])];
-            let states = states.map(|state| state.map(|state| Position { log, replayed, ..state }));
+            let states = states.map(|state| {
+                state.map(|state| Position {
+                    log,
+                    replayed,
+                    ..state
+                })
+            });
             let nodes = (1..).map(|n| Node::new(format!("n{n}"), "10.77.0.1"));
-            replay.caught_up(nodes.zip(states).collect()).err().map(|(node, _)| node.name)
+            replay
+                .caught_up(nodes.zip(states).collect())
+                .err()
+                .map(|(node, _)| node.name)
         };
         assert_eq!(ill(10, 9).as_deref(), Some("n2"));
         assert_eq!(ill(20, 10), None);

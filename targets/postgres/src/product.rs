@@ -3,7 +3,9 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{Attached, Attaching, Caveat, ClientCertificate, Login, Release, Servers, Service, Software};
+use kit::{
+    Attached, Attaching, Caveat, ClientCertificate, Login, Release, Servers, Service, Software,
+};
 use workloads::{
     Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Snapshots, UniqueIds,
     WriteSkew,
@@ -98,7 +100,8 @@ impl kit::Product for Product {
                 true => caveats::RESTARTS,
                 false => &["move-leader"],
             };
-            let asynchronous = options.replication == Replication::Asynchronous && settings.get("synchronous_standby_names").is_none();
+            let asynchronous = options.replication == Replication::Asynchronous
+                && settings.get("synchronous_standby_names").is_none();
             known.push(match asynchronous || settings.are_asynchronous() {
                 true => caveats::asynchronous(failovers),
                 false => caveats::unacknowledged(failovers),
@@ -114,7 +117,11 @@ impl kit::Product for Product {
         Self::attached_as(options, servers, None)
     }
 
-    fn attached_as(mut options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
+    fn attached_as(
+        mut options: Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
         if !options.binaries.is_empty() || !options.upgrade.is_empty() {
             return Err(
                 "binaries, upgrade: cannot be set for a server that is already running".to_owned(),

@@ -34,7 +34,10 @@ impl Settings {
             let version = connection.value("SELECT version()").await?;
             if version.is_some_and(|version| version.contains("Redshift")) {
                 let level = connection.value(REDSHIFT_LEVEL).await;
-                all.insert(REDSHIFT.to_owned(), level.ok().flatten().unwrap_or_default());
+                all.insert(
+                    REDSHIFT.to_owned(),
+                    level.ok().flatten().unwrap_or_default(),
+                );
             }
             for name in [
                 COMMIT,
@@ -58,13 +61,17 @@ impl Settings {
     /// Returns the settings that the user chose. PostgreSQL ignores the case of a name, and reads a dash as an underscore.
     pub(crate) fn chosen(release: &Release) -> Self {
         let all = release.settings().iter();
-        Self(all.map(|(name, value)| (name.to_lowercase().replace('-', "_"), value.clone())).collect())
+        Self(
+            all.map(|(name, value)| (name.to_lowercase().replace('-', "_"), value.clone()))
+                .collect(),
+        )
     }
 
     /// Returns the arguments that give these settings to a server.
     pub(crate) fn arguments(&self) -> Vec<String> {
         let all = self.0.iter().filter(|(name, _)| *name != SEGMENT);
-        all.flat_map(|(name, value)| ["-c".to_owned(), format!("{name}={value}")]).collect()
+        all.flat_map(|(name, value)| ["-c".to_owned(), format!("{name}={value}")])
+            .collect()
     }
 
     /// Returns the size of a file of the log, in megabytes.
@@ -78,11 +85,15 @@ impl Settings {
     /// Returns whether a setting is off, in any of PostgreSQL's spellings.
     fn is_off(&self, name: &str) -> bool {
         let value = self.get(name).unwrap_or_default().to_lowercase();
-        !matches!(value.as_str(), "" | "o") && ["off", "false", "no", "0"].iter().any(|word| word.starts_with(&value))
+        !matches!(value.as_str(), "" | "o")
+            && ["off", "false", "no", "0"]
+                .iter()
+                .any(|word| word.starts_with(&value))
     }
 
     fn is(&self, name: &str, word: &str) -> bool {
-        self.get(name).is_some_and(|value| value.eq_ignore_ascii_case(word))
+        self.get(name)
+            .is_some_and(|value| value.eq_ignore_ascii_case(word))
     }
 
     /// Returns whether the settings keep commits from waiting for a standby.
@@ -95,7 +106,10 @@ impl Settings {
         let off = ["fsync", "full_page_writes"].into_iter();
         let mut all = Vec::from_iter(off.filter(|name| self.is_off(name)).map(caveats::unsynced));
         all.extend(self.is_off(COMMIT).then(caveats::unflushed));
-        all.extend(self.is(COMMIT, "remote_write").then(caveats::unflushed_standbys));
+        all.extend(
+            self.is(COMMIT, "remote_write")
+                .then(caveats::unflushed_standbys),
+        );
         all
     }
 
@@ -118,12 +132,10 @@ impl Settings {
         let mut all = self.undurable();
         if replicated && self.get("synchronous_standby_names").is_some() {
             // Whatever manages these servers may replace the primary after any kind of fault.
-            all.push(
-                match self.are_asynchronous() {
-                    true => caveats::asynchronous(&["*"]),
-                    false => caveats::unacknowledged(caveats::RESTARTS),
-                },
-            );
+            all.push(match self.are_asynchronous() {
+                true => caveats::asynchronous(&["*"]),
+                false => caveats::unacknowledged(caveats::RESTARTS),
+            });
         }
         all
     }
@@ -134,7 +146,11 @@ mod tests {
     use super::*;
 
     fn settings(all: &[(&'static str, &str)]) -> Settings {
-        Settings(all.iter().map(|&(name, v)| (name.to_owned(), v.to_owned())).collect())
+        Settings(
+            all.iter()
+                .map(|&(name, v)| (name.to_owned(), v.to_owned()))
+                .collect(),
+        )
     }
 
     #[test]

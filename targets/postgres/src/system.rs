@@ -133,7 +133,11 @@ impl Postgres {
     }
 
     /// Returns the system like [`new`](Self::new), with the release and the settings that the user chose.
-    pub(crate) fn of_release(nodes: Vec<Node>, options: Options, release: Release) -> Result<Self, String> {
+    pub(crate) fn of_release(
+        nodes: Vec<Node>,
+        options: Options,
+        release: Release,
+    ) -> Result<Self, String> {
         let release = software::with_upgrade(release, &options)?;
         let segment = Settings::chosen(&release).segment()?;
         let password = Password::new(format!("{:032x}", rand::random::<u128>()));
