@@ -1,9 +1,11 @@
 //! Administers a running replica set: moves the primary, does chores, and removes and adds members. The work is done on the nodes,
 //! by the programs in the folder `node`.
 
-use std::time::Duration;
+use std::{sync::atomic::Ordering, time::Duration};
 
-use control::{Administration, Chore, Command, Daemons as _, Membership, Node, Processes as _, quote};
+use control::{
+    Administration, Chore, Command, Daemons as _, Membership, Node, Processes as _, quote,
+};
 
 use crate::{Mongodb, system::HOME};
 
@@ -13,17 +15,36 @@ pub(crate) const PROGRAMS: [(&str, &str); 2] = [
     ("admin.py", include_str!("node/admin.py")),
 ];
 
-const CHORES: [&str; 5] = ["checkpoint", "compact", "validate", "index", "alter-collection"];
+const CHORES: [&str; 5] = [
+    "checkpoint",
+    "compact",
+    "validate",
+    "index",
+    "alter-collection",
+];
 /// The chore after which the older release can no longer read the data.
 const FINALIZE: &str = "finalize-upgrade";
 
 impl Mongodb {
+    /// Returns whether all nodes run a release from which there is no way back. Before the start, says whether that may come to be.
+    fn can_finalize(&self) -> bool {
+        self.release.upgrades().is_some_and(|upgrades| {
+            let done = self.nodes.iter().all(|node| upgrades.is_upgraded(node));
+            !upgrades.reversible() && (done || !self.started.load(Ordering::Relaxed))
+        })
+    }
+
     /// Returns the command for a verb of `admin.py`.
     fn admin(&self, verb: &str, node: &Node, chore: Option<&str>) -> Command {
-        let nodes = self.nodes.iter().map(|node| format!("{}={}", node.name, node.address));
+        let nodes = self
+            .nodes
+            .iter()
+            .map(|node| format!("{}={}", node.name, node.address));
         let (program, nodes) = (format!("{HOME}/admin.py"), Vec::from_iter(nodes).join(","));
         let words = ["python3", "-B", &program, &nodes, verb, &node.address];
-        Command::new(words.into_iter().chain(chore)).root().idempotent()
+        Command::new(words.into_iter().chain(chore))
+            .root()
+            .idempotent()
     }
 }
 
@@ -33,7 +54,10 @@ impl Administration for Mongodb {
     }
 
     fn move_leader(&self, _: &Node, to: &Node) -> Option<Command> {
-        Some(self.admin("lead", to, None).deadline(Duration::from_secs(60)))
+        Some(
+            self.admin("lead", to, None)
+                .deadline(Duration::from_secs(75)),
+        )
     }
 
     fn leads(&self, node: &Node) -> Option<Command> {
@@ -41,13 +65,16 @@ impl Administration for Mongodb {
     }
 
     fn chores(&self, node: &Node) -> Vec<Chore> {
-        let one_way = self.release.upgrades().is_some_and(|upgrades| !upgrades.reversible());
         let chore = |name: &str| Chore {
             name: name.to_owned(),
             run: self.admin("run", node, Some(name)),
             look: self.admin("look", node, Some(name)),
         };
-        CHORES.into_iter().chain(one_way.then_some(FINALIZE)).map(chore).collect()
+        CHORES
+            .into_iter()
+            .chain(self.can_finalize().then_some(FINALIZE))
+            .map(chore)
+            .collect()
     }
 }
 

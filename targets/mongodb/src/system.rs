@@ -1,15 +1,24 @@
 //! Runs MongoDB on its nodes, as a replica set. If the primary is lost, a majority of the members elects a new one.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use control::{
-    Administration, Membership, Upgrades, Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
-    RemoteExt, System,
+    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Membership, Node,
+    Password, Primaries, Processes, RemoteExt, System, Upgrades,
 };
 use kit::{Digest, Excuse, Excused, Login, Release, Replicas, Server, Tls};
 use mongodb::bson::doc;
 
-use crate::{Options, administration::PROGRAMS, configuration, connection::Access, digests, errors::words, replica_set, software};
+use crate::{
+    Options, administration::PROGRAMS, configuration, connection::Access, digests, errors::words,
+    replica_set, software,
+};
 
 /// The port on which each server listens for clients and for the other servers.
 pub const PORT: u16 = 27017;
@@ -35,6 +44,7 @@ const CONFIGURATION: &str = "mongod.conf";
 pub struct Mongodb {
     pub(crate) nodes: Vec<Node>,
     pub(crate) release: Release,
+    pub(crate) started: AtomicBool,
     key: Password,
     pub(crate) access: Arc<Access>,
 }
@@ -59,6 +69,7 @@ impl Mongodb {
         Self {
             access: Arc::new(Access::to_ours(at, login)),
             release,
+            started: AtomicBool::new(false),
             nodes,
             key,
         }
@@ -82,6 +93,7 @@ impl System for Mongodb {
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
         self.release.prepare(cluster)?;
+        self.started.store(true, Ordering::Relaxed);
         let settings = self.release.settings();
         let file = configuration::file(settings);
         let files = [("key", self.key.reveal()), (CONFIGURATION, file.as_str())];
@@ -93,7 +105,8 @@ impl System for Mongodb {
             remote.run(&Processes::start(self, node))
         })?;
         let begin = || {
-            let begun = replica_set::begin(&self.access, &self.nodes, configuration::of_set(settings));
+            let begun =
+                replica_set::begin(&self.access, &self.nodes, configuration::of_set(settings));
             kit::block_on(kit::within(BEGIN, begun))
         };
         let runs = || kit::all_run(cluster, self, &self.nodes);
@@ -179,7 +192,9 @@ impl Daemons for Mongodb {
     fn daemon(&self, _: &Node) -> Daemon {
         let file = format!("{HOME}/{CONFIGURATION}");
         Daemon {
-            argv: self.release.daemon(vec!["mongod".to_owned(), "--config".to_owned(), file]),
+            argv: self
+                .release
+                .daemon(vec!["mongod".to_owned(), "--config".to_owned(), file]),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
