@@ -67,18 +67,32 @@ pub fn page(report: &Report, facts: &Facts) -> Option<String> {
         .partition(|view| codes.len() < MAX_FINDINGS && codes.insert(view.finding.code.clone()));
     let (first, further) = shown.split_first()?;
     let meta = &report.meta;
-    let mut out = format!("# {}: {}\n\n", markdown(&meta.target), markdown(&first.finding.title));
+    let mut out = format!(
+        "# {}: {}\n\n",
+        markdown(&meta.target),
+        markdown(&first.finding.title)
+    );
     out.push_str(&setup(report, facts));
     out.push_str(&format!("\n## Steps\n\n{}", steps(report, facts, first)));
     out.push_str(&finding(report, first, "##"));
     for view in further {
-        out.push_str(&format!("\n## Also in this run: {}\n", markdown(&view.finding.title)));
+        out.push_str(&format!(
+            "\n## Also in this run: {}\n",
+            markdown(&view.finding.title)
+        ));
         out.push_str(&finding(report, view, "###"));
     }
     if !others.is_empty() {
-        out.push_str(&format!("\n## {}\n\n", count(others.len() as u64, "further finding", "further findings")));
+        out.push_str(&format!(
+            "\n## {}\n\n",
+            count(others.len() as u64, "further finding", "further findings")
+        ));
         for view in others.iter().take(MAX_OTHERS) {
-            out.push_str(&format!("- {}: {}\n", view.finding.until, markdown(&view.finding.title)));
+            out.push_str(&format!(
+                "- {}: {}\n",
+                view.finding.until,
+                markdown(&view.finding.title)
+            ));
         }
     }
     let until = shown.iter().map(|view| view.finding.until).max()?;
@@ -116,15 +130,28 @@ fn block(language: &str, plain: &str) -> String {
 
 fn setup(report: &Report, facts: &Facts) -> String {
     let meta = &report.meta;
-    let version = meta.target_version.as_deref().map_or("not known".to_owned(), code);
-    let mut cluster = format!("{} ({})", count(meta.nodes.len() as u64, "node", "nodes"), meta.nodes.join(" "));
+    let version = meta
+        .target_version
+        .as_deref()
+        .map_or("not known".to_owned(), code);
+    let mut cluster = format!(
+        "{} ({})",
+        count(meta.nodes.len() as u64, "node", "nodes"),
+        meta.nodes.join(" ")
+    );
     if !facts.cluster.is_empty() {
         cluster.push_str(&format!(": {}", facts.cluster));
     }
-    let mut out = format!("- **Version:** {version}\n- **Cluster:** {}\n", text(&cluster));
+    let mut out = format!(
+        "- **Version:** {version}\n- **Cluster:** {}\n",
+        text(&cluster)
+    );
     if !facts.settings.is_empty() {
         let settings = Vec::from_iter(facts.settings.iter().map(|one| code(one)));
-        out.push_str(&format!("- **Changed settings of the server:** {}\n", settings.join(", ")));
+        out.push_str(&format!(
+            "- **Changed settings of the server:** {}\n",
+            settings.join(", ")
+        ));
     }
     if !facts.options.is_empty() {
         out.push_str("- **Changed options of the test:**\n");
@@ -132,9 +159,12 @@ fn setup(report: &Report, facts: &Facts) -> String {
     for (option, meaning) in &facts.options {
         out.push_str(&format!("  - {}: {}\n", code(option), text(meaning)));
     }
-    let rate = facts.rate.as_deref().map_or("seen once; not yet repeated".to_owned(), |rate| {
-        format!("it came again in {}", text(rate))
-    });
+    let rate = facts
+        .rate
+        .as_deref()
+        .map_or("seen once; not yet repeated".to_owned(), |rate| {
+            format!("it came again in {}", text(rate))
+        });
     out.push_str(&format!("- **How often:** {rate}\n"));
     out
 }
@@ -148,8 +178,13 @@ fn faults_until(report: &Report, until: Nanos) -> Vec<&FaultView> {
 }
 
 fn moment(report: &Report, at: Nanos) -> String {
-    let wall = i64::try_from(at.0).ok().and_then(|at| wall_clock(report, at));
-    wall.map_or_else(|| format!("At {at}"), |wall| format!("At {at} ({wall} UTC)"))
+    let wall = i64::try_from(at.0)
+        .ok()
+        .and_then(|at| wall_clock(report, at));
+    wall.map_or_else(
+        || format!("At {at}"),
+        |wall| format!("At {at} ({wall} UTC)"),
+    )
 }
 
 fn steps(report: &Report, facts: &Facts, view: &FindingView) -> String {
@@ -167,11 +202,19 @@ fn steps(report: &Report, facts: &Facts, view: &FindingView) -> String {
     let (earlier, last) = faults.split_at(faults.len().saturating_sub(MAX_STEPS));
     if !earlier.is_empty() {
         let earlier = count(earlier.len() as u64, "earlier fault", "earlier faults");
-        steps.push(format!("Cause {earlier}; see `faults.jsonl` in the run's folder."));
+        steps.push(format!(
+            "Cause {earlier}; see `faults.jsonl` in the run's folder."
+        ));
     }
     steps.extend(last.iter().map(|fault| step(report, facts, fault, until)));
-    steps.push(format!("{}, the result is: **{}**.", moment(report, until), markdown(&view.finding.title)));
-    let numbered = (1..).zip(steps).map(|(n, step): (u32, _)| format!("{n}. {step}\n"));
+    steps.push(format!(
+        "{}, the result is: **{}**.",
+        moment(report, until),
+        markdown(&view.finding.title)
+    ));
+    let numbered = (1..)
+        .zip(steps)
+        .map(|(n, step): (u32, _)| format!("{n}. {step}\n"));
     numbered.collect()
 }
 
@@ -195,7 +238,10 @@ fn step(report: &Report, facts: &Facts, fault: &FaultView, until: Nanos) -> Stri
     match (words.map_or("end it", |words| words.end), record.healed) {
         ("", _) => {}
         (end, Some(healed)) if healed <= until => {
-            out.push_str(&format!(" After {}, {end}.", span(healed.since(record.began))));
+            out.push_str(&format!(
+                " After {}, {end}.",
+                span(healed.since(record.began))
+            ));
         }
         _ => out.push_str(" Leave it so."),
     }
@@ -207,12 +253,21 @@ fn step(report: &Report, facts: &Facts, fault: &FaultView, until: Nanos) -> Stri
 
 /// Returns the promise, the evidence and the logs. `heading` is the mark of their headings.
 fn finding(report: &Report, view: &FindingView, heading: &str) -> String {
-    let mut out = format!("\n{heading} Expected\n\nThe promise: **{}**.", markdown(&words(&view.finding.property)));
+    let mut out = format!(
+        "\n{heading} Expected\n\nThe promise: **{}**.",
+        markdown(&words(&view.finding.property))
+    );
     let mut checks = report.checks.iter();
     if let Some(check) = checks.find(|check| check.findings.contains(&view.number)) {
-        out.push_str(&format!(" What the test checks: {}.", markdown(check.decides.trim_end_matches('.'))));
+        out.push_str(&format!(
+            " What the test checks: {}.",
+            markdown(check.decides.trim_end_matches('.'))
+        ));
     }
-    out.push_str(&format!("\n\n{heading} Seen\n\n{}", proof(report, view).trim_end()));
+    out.push_str(&format!(
+        "\n\n{heading} Seen\n\n{}",
+        proof(report, view).trim_end()
+    ));
     out.push('\n');
     if !view.rows.is_empty() {
         out.push_str(&format!("\nA process is one client. ok = acknowledged; fail = certainly had no effect; {GLOSS}.\n"));
@@ -222,7 +277,10 @@ fn finding(report: &Report, view: &FindingView, heading: &str) -> String {
     }
     if let Some(excerpt) = Excerpt::of(report, view) {
         let lines = block("text", &excerpt.lines.join("\n"));
-        out.push_str(&format!("\n{heading} Logs\n\n{}\n\n{lines}", excerpt.caption));
+        out.push_str(&format!(
+            "\n{heading} Logs\n\n{}\n\n{lines}",
+            excerpt.caption
+        ));
     }
     out
 }
@@ -230,7 +288,8 @@ fn finding(report: &Report, view: &FindingView, heading: &str) -> String {
 fn assumptions(report: &Report, facts: &Facts, until: Nanos) -> String {
     let faults = faults_until(report, until);
     if faults.is_empty() {
-        return "\n## What the test assumes\n\nNo fault was injected before this happened.\n".to_owned();
+        return "\n## What the test assumes\n\nNo fault was injected before this happened.\n"
+            .to_owned();
     }
     let mut out = "\n## What the faults assume\n\n".to_owned();
     for kind in BTreeSet::from_iter(faults.iter().map(|fault| &fault.span.kind)) {
@@ -271,7 +330,10 @@ mod tests {
 
     #[test]
     fn no_text_ends_its_code() {
-        assert_eq!(block("text", "a\n````\n# b"), "`````text\na\n````\n# b\n`````\n");
+        assert_eq!(
+            block("text", "a\n````\n# b"),
+            "`````text\na\n````\n# b\n`````\n"
+        );
         assert_eq!(code("`a` <b>\nc"), "`` `a` <b>␊c ``");
         assert_eq!(code("a|b"), "`a|b`");
     }

@@ -337,7 +337,10 @@ mod tests {
             recipe: Some("</pre><script>".to_owned()),
         };
         let hunt = Hunt {
-            bugs: vec![bug(Standing::Documented, "meant"), bug(Standing::New, "bad")],
+            bugs: vec![
+                bug(Standing::Documented, "meant"),
+                bug(Standing::New, "bad"),
+            ],
             ..Hunt::default()
         };
         let ways = BTreeMap::from([("kill".to_owned(), (0, 2))]);

@@ -167,7 +167,12 @@ fn of_entry(
 }
 
 /// Returns the case with these names, seeds and values, or says what is wrong with the values.
-pub(crate) fn checked(case: String, faults: &str, draws: Vec<Draw>, layers: Layers) -> Result<Case, Failure> {
+pub(crate) fn checked(
+    case: String,
+    faults: &str,
+    draws: Vec<Draw>,
+    layers: Layers,
+) -> Result<Case, Failure> {
     let layers = layers.of_one();
     let config = Config::of(&layers)?;
     let adapter = &config.target.adapter;

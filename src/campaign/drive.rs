@@ -9,11 +9,7 @@
 //! the second interrupt, the run skips the check. If the campaign's process dies, the kernel sends each run a signal with the
 //! same effect as an interrupt.
 
-use std::{
-    collections::BTreeMap,
-    process::Stdio,
-    time::Instant,
-};
+use std::{collections::BTreeMap, process::Stdio, time::Instant};
 
 use chrono::Utc;
 use runner::store::{Owner, Store};

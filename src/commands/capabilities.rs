@@ -69,10 +69,16 @@ impl Capabilities {
     pub(super) fn of(target: &RegisteredTarget) -> Self {
         let mut options = target.default_options();
         let usual = clusters(target, &options);
-        let systems = || usual.iter().map(|(service, nodes)| (&**service.system(), nodes));
+        let systems = || {
+            usual
+                .iter()
+                .map(|(service, nodes)| (&**service.system(), nodes))
+        };
         let chores = systems().flat_map(|(system, nodes)| {
             let operator = system.administration();
-            nodes.iter().filter_map(move |node| Some(operator?.chores(node)))
+            nodes
+                .iter()
+                .filter_map(move |node| Some(operator?.chores(node)))
         });
         let software = target.software();
         let sources = software.iter().flat_map(|software| software.sources);
@@ -125,10 +131,13 @@ impl Capabilities {
 
     /// Returns the capabilities in one line, or `None` if the target has none.
     pub(super) fn line(&self) -> Option<String> {
-        let had = self.cells().into_iter().filter_map(|(name, more)| match more? {
-            more if more.is_empty() => Some(name.to_owned()),
-            more => Some(format!("{name} ({more})")),
-        });
+        let had = self
+            .cells()
+            .into_iter()
+            .filter_map(|(name, more)| match more? {
+                more if more.is_empty() => Some(name.to_owned()),
+                more => Some(format!("{name} ({more})")),
+            });
         Some(Vec::from_iter(had).join(", ")).filter(|line| !line.is_empty())
     }
 
@@ -170,7 +179,10 @@ mod tests {
             });
             page.push_str(&format!("| {name} | {} |\n", cells.join(" | ")));
         }
-        for (name, can) in all.iter().filter(|(_, can)| can.tiny.len() + can.chores.len() > 0) {
+        for (name, can) in all
+            .iter()
+            .filter(|(_, can)| can.tiny.len() + can.chores.len() > 0)
+        {
             page.push_str(&format!("\n## {name}\n"));
             if let Some(chores) = can.chores() {
                 page.push_str(&format!("\nChores: {chores}.\n"));
@@ -178,10 +190,19 @@ mod tests {
             if !can.tiny.is_empty() {
                 page.push_str("\n| setting | tiny value | makes common |\n|---|---|---|\n");
             }
-            for Tiny { setting, value, causes } in &can.tiny {
+            for Tiny {
+                setting,
+                value,
+                causes,
+            } in &can.tiny
+            {
                 page.push_str(&format!("| `{setting}` | `{value}` | {causes} |\n"));
             }
         }
-        crate::selftests::generated::assert_page("capabilities.md", "What each target can do", &page);
+        crate::selftests::generated::assert_page(
+            "capabilities.md",
+            "What each target can do",
+            &page,
+        );
     }
 }

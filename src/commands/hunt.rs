@@ -38,7 +38,9 @@ fn terms(args: &HuntArgs) -> Result<Terms<'_>, Failure> {
     }
     let budget = config.budget.map_or(BUDGET, |time| time.0);
     if budget.is_zero() {
-        return Err(Failure::usage("--budget: must be longer than 0, such as 30m"));
+        return Err(Failure::usage(
+            "--budget: must be longer than 0, such as 30m",
+        ));
     }
     let shard = args.run.campaign.shard.as_deref();
     let shard = shard.map(|text| Shard::read(text, |name| std::env::var(name).ok()));

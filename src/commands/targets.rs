@@ -141,7 +141,10 @@ fn as_text(known: &[Known], lacking: &[&str]) -> String {
         page.push_str(&rows("has", can.line()));
         page.push_str(&format!("    tried      {}\n", known.tried));
         let settings = known.settings.iter();
-        page.push_str(&rows("settings", settings.map(|(name, usual, about)| format!("{name}={usual}: {about}"))));
+        page.push_str(&rows(
+            "settings",
+            settings.map(|(name, usual, about)| format!("{name}={usual}: {about}")),
+        ));
         if is_alone {
             page.push_str(&rows("chores", can.chores()));
             page.push_str(&rows("tiny", can.tiny()));
@@ -166,6 +169,8 @@ fn as_text(known: &[Known], lacking: &[&str]) -> String {
 /// Returns indented lines, of which the first has a head.
 fn rows(head: &str, lines: impl IntoIterator<Item = String>) -> String {
     let heads = std::iter::once(head).chain(std::iter::repeat(""));
-    let rows = heads.zip(lines).map(|(head, line)| format!("    {head:<9}  {line}\n"));
+    let rows = heads
+        .zip(lines)
+        .map(|(head, line)| format!("    {head:<9}  {line}\n"));
     rows.collect()
 }

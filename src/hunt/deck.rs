@@ -64,7 +64,11 @@ impl Deck {
     }
 
     /// Returns one of these values, which have equal weights.
-    pub(super) fn one<T: Clone + serde::Serialize>(&mut self, setting: &str, of: &[T]) -> Option<T> {
+    pub(super) fn one<T: Clone + serde::Serialize>(
+        &mut self,
+        setting: &str,
+        of: &[T],
+    ) -> Option<T> {
         let named = of.iter().map(|value| (name(value), 1.0));
         self.position(setting, named).map(|at| of[at].clone())
     }

@@ -183,7 +183,9 @@ impl<'a> Drive<'a> {
         while let Some(plan) = self.next()? {
             self.doing(job, plan.what.clone());
             let began = self.began.elapsed().as_secs_f64();
-            let outcome = self.run(job, &plan.layers, plan.seed, &|| self.is_over(&self.state()))?;
+            let outcome = self.run(job, &plan.layers, plan.seed, &|| {
+                self.is_over(&self.state())
+            })?;
             let open = self.count(&plan, began, &outcome)?;
             for (bug, symptom) in open {
                 self.examine(job, bug, (&outcome, symptom), &plan)?;
@@ -197,7 +199,8 @@ impl<'a> Drive<'a> {
         let mut state = self.state();
         let longest = self.left().saturating_sub(state.tally.overhead);
         let is_first = state.tally.record.hunt.clusters.is_empty() && !self.left().is_zero();
-        if self.is_over(&state) || self.signals.exit().is_some() || longest < SHORTEST && !is_first {
+        if self.is_over(&state) || self.signals.exit().is_some() || longest < SHORTEST && !is_first
+        {
             return Ok(None);
         }
         let tally = &mut state.tally;
@@ -231,15 +234,22 @@ impl<'a> Drive<'a> {
             u32::from(once) + u32::from(late || self.signals.heal_only().is_stopped())
         };
         let name = format!("job {}", job + 1);
-        let outcome = launch::run(launch::case(layers, seed)?, &name, &self.aside(), &interrupts)?;
+        let outcome = launch::run(
+            launch::case(layers, seed)?,
+            &name,
+            &self.aside(),
+            &interrupts,
+        )?;
         self.state().own_bug |= outcome.exit == Exit::Bug.code();
         // Faults may be left on nodes that outlive the run.
         match &outcome.dir {
-            Some(dir) if outcome.is_broken() && !self.disposable => Err(Failure::infrastructure(format!(
-                "run {} broke, and may have left faults on the nodes; undo them with `schism heal`: {}",
-                dir.id(),
-                outcome.why
-            ))),
+            Some(dir) if outcome.is_broken() && !self.disposable => {
+                Err(Failure::infrastructure(format!(
+                    "run {} broke, and may have left faults on the nodes; undo them with `schism heal`: {}",
+                    dir.id(),
+                    outcome.why
+                )))
+            }
             _ => Ok(outcome),
         }
     }
@@ -264,7 +274,11 @@ impl<'a> Drive<'a> {
         };
         let why = inert(cluster.why.lines().next().unwrap_or_default(), 200);
         let verdict = self.terminal.news_verdict(cluster.verdict.word());
-        let line = format!("{:>7}  {verdict}{}   {why}", clock(hunt.seconds), cluster.what);
+        let line = format!(
+            "{:>7}  {verdict}{}   {why}",
+            clock(hunt.seconds),
+            cluster.what
+        );
         self.screen.note(line.trim_end());
         self.screen.emit("cluster", json!(cluster));
         let mut open = Vec::new();
@@ -280,7 +294,10 @@ impl<'a> Drive<'a> {
         }
         let broken = hunt.clusters.iter().rev();
         if broken.take_while(|it| it.verdict == Ending::Error).count() >= PATIENCE {
-            let message = format!("{PATIENCE} runs in a row broke; the last one: {}", outcome.why);
+            let message = format!(
+                "{PATIENCE} runs in a row broke; the last one: {}",
+                outcome.why
+            );
             return Err(match outcome.exit == Exit::Usage.code() {
                 true => Failure::usage(message),
                 false => Failure::infrastructure(message),
@@ -345,7 +362,8 @@ impl<'a> Drive<'a> {
         self.screen.emit("bug", json!(bug));
         let (title, rate) = (inert(&bug.title, 200), bug.rate());
         let word = bug.standing.word();
-        self.screen.note(&format!("         {word} {}: {title}; {rate}", bug.id));
+        self.screen
+            .note(&format!("         {word} {}: {title}; {rate}", bug.id));
         self.save(&mut state)?;
         failure.filter(|_| !self.disposable).map_or(Ok(()), Err)
     }
@@ -361,7 +379,9 @@ impl<'a> Drive<'a> {
         };
         let exit = match (self.signals.exit(), found) {
             (Some(stopped), _) => stopped,
-            (None, Exit::Unknown) if self.terms.args.run.on_unknown != OnUnknown::Fail => Exit::Pass,
+            (None, Exit::Unknown) if self.terms.args.run.on_unknown != OnUnknown::Fail => {
+                Exit::Pass
+            }
             (None, found) => found,
         };
         state.tally.record.hunt.exit = Some(exit.code());
@@ -372,9 +392,15 @@ impl<'a> Drive<'a> {
         let mut bugs = hunt.bugs.clone();
         bugs.sort_by_key(|bug| std::cmp::Reverse(bug.standing));
         let runs = self.terminal.runs();
-        let mut text = String::from_iter(bugs.iter().map(|bug| format!("\n{}", screen::entry(bug, runs))));
+        let mut text = String::from_iter(
+            bugs.iter()
+                .map(|bug| format!("\n{}", screen::entry(bug, runs))),
+        );
         if let Some(failure) = failure {
-            text.push_str(&format!("\nstopped early: {}\n", inert(&failure.message, 2000)));
+            text.push_str(&format!(
+                "\nstopped early: {}\n",
+                inert(&failure.message, 2000)
+            ));
         }
         let word = match found {
             Exit::Pass => "pass",
@@ -384,12 +410,17 @@ impl<'a> Drive<'a> {
         };
         let work = hunt.work(&record::map(&state.tally.memory));
         let (verdict, time) = (self.terminal.news_verdict(word), clock(hunt.seconds));
-        text.push_str(&format!("\n{verdict}{}\n  {time} · {work}\n", hunt.headline()));
-        let lacks = |it: &&reports::hunt::Cluster| matches!(it.verdict, Ending::Unknown | Ending::Error);
+        text.push_str(&format!(
+            "\n{verdict}{}\n  {time} · {work}\n",
+            hunt.headline()
+        ));
+        let lacks =
+            |it: &&reports::hunt::Cluster| matches!(it.verdict, Ending::Unknown | Ending::Error);
         if let n @ 1.. = hunt.clusters.iter().filter(lacks).count() {
             text.push_str(&format!("  {n} of the clusters gave no verdict\n"));
         }
-        self.screen.say(&format!("{text}  page  {}\n", page.display()));
+        self.screen
+            .say(&format!("{text}  page  {}\n", page.display()));
         let verdict = json!({
             "verdict": word, "exit": exit.code(), "hunt": hunt.id, "page": page, "seconds": hunt.seconds,
             "system": hunt.system, "version": hunt.version, "clusters": hunt.clusters.len(),

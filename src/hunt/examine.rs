@@ -94,7 +94,8 @@ pub(super) fn examine(
         }
     };
     let mut search = Search::new(terminal, &attempt, task.tries, task.deadline);
-    let failure = match (task.tries > 0).then(|| search.confirm(&whole, task.episode, task.options)) {
+    let failure = match (task.tries > 0).then(|| search.confirm(&whole, task.episode, task.options))
+    {
         Some(Err(Stop::Failed(failure))) => Some(failure),
         _ => None,
     };

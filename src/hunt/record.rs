@@ -156,11 +156,16 @@ pub(crate) fn find(id: &str, store: &Store, terminal: &Terminal) -> Option<(Stri
 }
 
 /// Copies records into a folder of runs. Those of one release are also shown together, on a page and in the terminal.
-pub(crate) fn merge(mut new: Vec<Record>, store: &Store, terminal: &Terminal) -> Result<(), Failure> {
+pub(crate) fn merge(
+    mut new: Vec<Record>,
+    store: &Store,
+    terminal: &Terminal,
+) -> Result<(), Failure> {
     // Of two copies of a record, the later one counts.
     let there = read_all(store, terminal);
     for record in &mut new {
-        let later = |it: &&Record| it.hunt.id == record.hunt.id && it.hunt.seconds > record.hunt.seconds;
+        let later =
+            |it: &&Record| it.hunt.id == record.hunt.id && it.hunt.seconds > record.hunt.seconds;
         if let Some(later) = there.iter().find(later) {
             *record = later.clone();
         }
@@ -181,7 +186,11 @@ pub(crate) fn merge(mut new: Vec<Record>, store: &Store, terminal: &Terminal) ->
         let page = folder(store, &hunt.id).join("merged.html");
         let map = map(&sum.moments);
         write(&page, &hunt.page(&map))?;
-        for bug in hunt.bugs.iter().filter(|b| b.standing != Standing::Documented) {
+        for bug in hunt
+            .bugs
+            .iter()
+            .filter(|b| b.standing != Standing::Documented)
+        {
             terminal.say(&screen::entry(bug, store.root()));
         }
         let (headline, work) = (hunt.headline(), hunt.work(&map));

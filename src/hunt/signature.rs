@@ -67,7 +67,10 @@ mod tests {
     fn the_top_frames_are_those_of_the_system() {
         let go = "panic: nil\n\ngoroutine 1 [running]:\nruntime.gopanic({0x1})\n\t/go/panic.go:1 +0x1\n\
                   example.org/db/v3/store.(*Tx).Commit(0x0)\n\t/a.go:2\nmain.run(...)\nmain.main()\n";
-        assert_eq!(frames_in(go, "panic: nil"), ["store.(*Tx).Commit", "main.run"]);
+        assert_eq!(
+            frames_in(go, "panic: nil"),
+            ["store.(*Tx).Commit", "main.run"]
+        );
         let java = "java.io.EOFException\n\tat java.base/java.io.Data.readInt(Data.java:3)\n\tat org.db.Log.open(Log.java:9)\n";
         assert_eq!(frames_in(java, "java.io.EOFException"), ["org.db.Log.open"]);
         assert_eq!(frames_in(go, "another cause"), [""; 0]);

@@ -250,7 +250,11 @@ impl Swarm {
                 let alone = setup.nodes == [1];
                 all.push(((alone, conflicts, true), number, *sizes.end()));
             }
-            all.extend(counts.iter().map(|n| ((false, conflicts, false), number, *n)));
+            all.extend(
+                counts
+                    .iter()
+                    .map(|n| ((false, conflicts, false), number, *n)),
+            );
         }
         let best = all.iter().map(|(distance, ..)| *distance).min();
         all.retain(|(distance, ..)| Some(*distance) == best);
@@ -358,7 +362,9 @@ impl Swarm {
             (Manner::Contention, 2.0, calm),
         ];
         let all = Vec::from_iter(all.into_iter().filter(|(.., possible)| *possible));
-        let named = all.iter().map(|(it, weight, _)| (format!("{it:?}"), *weight));
+        let named = all
+            .iter()
+            .map(|(it, weight, _)| (format!("{it:?}"), *weight));
         let at = deck.position("manner", named);
         at.map_or(Manner::Contention, |at| all[at].0)
     }
@@ -427,7 +433,10 @@ impl Swarm {
             _ => (12, "4s..9s"),
         };
         // A system that restarts slowly needs longer rests, or it would never serve.
-        let restart = self.target.software().map(|it| it.restarts_within.as_secs());
+        let restart = self
+            .target
+            .software()
+            .map(|it| it.restarts_within.as_secs());
         let every = every + restart.unwrap_or_default().saturating_sub(3);
         let mut faults = serde_json::Map::new();
         for (kind, share) in kinds {

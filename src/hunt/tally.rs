@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use checkers::health::{NO_RECOVERY, DIVERGED};
+use checkers::health::{DIVERGED, NO_RECOVERY};
 use chrono::NaiveDate;
 use nemesis::Coverage;
 use reports::{
@@ -112,7 +112,13 @@ impl Tally {
             Ending::Fail => (filed.iter()).any(|it| it.examine || hunt.bugs[it.bug].seen == 1),
             // The folder has the report of a bug in schism.
             _ if outcome.exit == Exit::Bug.code() => true,
-            verdict => hunt.clusters.iter().filter(|it| it.verdict == verdict).count() < EXAMPLES,
+            verdict => {
+                hunt.clusters
+                    .iter()
+                    .filter(|it| it.verdict == verdict)
+                    .count()
+                    < EXAMPLES
+            }
         };
         hunt.clusters.push(Cluster {
             began,
@@ -129,7 +135,8 @@ impl Tally {
     fn file(&mut self, symptom: &Symptom, plan: &Plan, now: f64, outcome: &Outcome) -> Filed {
         let standing = self.standing(symptom, outcome);
         let bugs = &mut self.record.hunt.bugs;
-        let same = |bug: &Bug| bug.also.contains(&symptom.id) || symptom.ids().any(|id| *id == bug.id);
+        let same =
+            |bug: &Bug| bug.also.contains(&symptom.id) || symptom.ids().any(|id| *id == bug.id);
         // What the baseline accepts must not swallow what it does not.
         let alike = |bug: &Bug| (bug.standing == Standing::Known) == (standing == Standing::Known);
         let at = bugs.iter().position(|bug| same(bug) && alike(bug));
@@ -168,7 +175,11 @@ impl Tally {
         // blame any episode.
         let is_prompt = !symptom.is_in_history() && symptom.finding.code != DIVERGED;
         let episode = outcome.moments.episode_before(symptom.finding.until);
-        for moment in episode.iter().filter(|_| is_prompt).flat_map(|it| &it.moments) {
+        for moment in episode
+            .iter()
+            .filter(|_| is_prompt)
+            .flat_map(|it| &it.moments)
+        {
             if !self.suspects.insert((at, moment.clone())) && !bug.moments.contains(moment) {
                 bug.moments.push(moment.clone());
             }
@@ -196,7 +207,12 @@ impl Tally {
     /// Returns the exit code for what was found. A pass needs a verdict on at least half of the clusters.
     pub(super) fn conclude(&self) -> Exit {
         let hunt = &self.record.hunt;
-        let count = |verdict| hunt.clusters.iter().filter(|it| it.verdict == verdict).count();
+        let count = |verdict| {
+            hunt.clusters
+                .iter()
+                .filter(|it| it.verdict == verdict)
+                .count()
+        };
         let (broken, unknown) = (count(Ending::Error), count(Ending::Unknown));
         let is_thin = hunt.clusters.is_empty() || 2 * (broken + unknown) > hunt.clusters.len();
         if hunt.count(Standing::New) > 0 {

@@ -24,10 +24,17 @@ pub(crate) fn recipe(replay: &Replay) -> Result<String, Failure> {
         false => "schedule:\n  script:\n",
     });
     for line in lines {
-        let was = line.was.as_ref().map(|it| format!("  # {}", inert(it, VALUE)));
+        let was = line
+            .was
+            .as_ref()
+            .map(|it| format!("  # {}", inert(it, VALUE)));
         let line = serde_yaml::to_value(Line { was: None, ..line });
         let line = line.map_err(|e| Failure::usage(e.to_string()))?;
-        text.push_str(&format!("    - {}{}\n", flow(&line), was.unwrap_or_default()));
+        text.push_str(&format!(
+            "    - {}{}\n",
+            flow(&line),
+            was.unwrap_or_default()
+        ));
     }
     Ok(text)
 }
@@ -60,7 +67,8 @@ mod tests {
 
     #[test]
     fn a_value_on_one_line_reads_back_the_same() {
-        let text = "{ a.b: '15.20', c: [1, 'true', 'x, y', '#', 3s, {}], d: null, e: '', f: '0x1f' }";
+        let text =
+            "{ a.b: '15.20', c: [1, 'true', 'x, y', '#', 3s, {}], d: null, e: '', f: '0x1f' }";
         let value: Value = serde_yaml::from_str(text).unwrap();
         assert_eq!(serde_yaml::from_str::<Value>(&flow(&value)).unwrap(), value);
         assert!(flow(&value).contains(" 3s,"));

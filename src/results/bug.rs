@@ -74,10 +74,18 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
     }
     let words = |kind: &Kind| (kind.word().to_owned(), fault_words::of(*kind));
     facts.faults = Kind::ALL.iter().map(words).collect();
-    let events = fault_events(&dir.path().join(FAULTS)).unwrap_or_default().into_iter();
+    let events = fault_events(&dir.path().join(FAULTS))
+        .unwrap_or_default()
+        .into_iter();
     let plans = events.filter(|e| e.step == FaultStep::Plan && e.ok && !e.detail.is_empty());
     facts.notes = plans.map(|plan| (plan.fault, plan.detail)).collect();
-    if let Some(Repeats { finding, hits, tries, recipe }) = repeats(dir) {
+    if let Some(Repeats {
+        finding,
+        hits,
+        tries,
+        recipe,
+    }) = repeats(dir)
+    {
         facts.finding = finding;
         facts.rate = (tries > 0).then(|| Rate { hits, tries }.to_string());
         facts.recipe = recipe.or(facts.recipe);
@@ -87,7 +95,10 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
 
 /// Fills in the cluster, the load and the changed settings.
 fn describe(config: &Config, facts: &mut Facts) {
-    let (target, options) = (registry::find(&config.target.adapter), &config.target.options);
+    let (target, options) = (
+        registry::find(&config.target.adapter),
+        &config.target.options,
+    );
     facts.cluster = match config.source {
         NodeSource::Unnamed => "processes on one machine",
         NodeSource::Machines if config.cluster.lab.is_some() => {
@@ -99,18 +110,25 @@ fn describe(config: &Config, facts: &mut Facts) {
     }
     .to_owned();
     if let Ok(workload) = subject::named(config.workload.0) {
-        facts.load = format!("Their workload is {} ({}).", workload.name, workload.about.trim_end_matches('.'));
+        facts.load = format!(
+            "Their workload is {} ({}).",
+            workload.name,
+            workload.about.trim_end_matches('.')
+        );
     }
     let Some(target) = target.filter(|target| target.kind != TargetKind::Adapter) else {
         return;
     };
     if let Some(Ok(release)) = target.release(options) {
         let settings = release.settings().iter();
-        facts.settings = settings.map(|(name, value)| format!("{name}={value}")).collect();
+        facts.settings = settings
+            .map(|(name, value)| format!("{name}={value}"))
+            .collect();
     }
     for (name, usual, about) in target.described() {
         // The report has these in other places.
-        let is_told = target.software().is_some() && ["version", "settings", "tiny"].contains(&name.as_str());
+        let is_told =
+            target.software().is_some() && ["version", "settings", "tiny"].contains(&name.as_str());
         let Some(value) = options.get(&name).filter(|set| **set != usual && !is_told) else {
             continue;
         };
@@ -118,6 +136,8 @@ fn describe(config: &Config, facts: &mut Facts) {
             Value::String(text) => text.clone(),
             other => serde_json::to_string(other).unwrap_or_default(),
         };
-        facts.options.push((format!("{name}={value}"), about.to_owned()));
+        facts
+            .options
+            .push((format!("{name}={value}"), about.to_owned()));
     }
 }

@@ -120,5 +120,9 @@ pub(super) fn of(kind: Kind) -> FaultWords {
             "An operator may replace a member while clients work.",
         ),
     };
-    FaultWords { cause, end, assumes }
+    FaultWords {
+        cause,
+        end,
+        assumes,
+    }
 }

@@ -81,7 +81,12 @@ pub(crate) fn render(
     ];
     let mut exit = exit.worst(of_findings);
     if !report.findings.is_empty() && !report.meta.imported {
-        exit = exit.worst(page(dir, bug::BUG, &|| bug::page(dir, report).unwrap_or_default(), ui));
+        exit = exit.worst(page(
+            dir,
+            bug::BUG,
+            &|| bug::page(dir, report).unwrap_or_default(),
+            ui,
+        ));
     }
     for (name, render) in pages {
         exit = exit.worst(page(dir, name, render, ui));

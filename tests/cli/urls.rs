@@ -50,13 +50,19 @@ fn files_without_it(folder: &Path) -> usize {
 fn the_password_of_a_url_reaches_the_server_and_nothing_else() {
     let (shell, (port, heard)) = (Shell::new(), doorman());
     let url = format!("postgres://me:{PLANTED}%2F1@127.0.0.1:{port}/db?sslmode=disable");
-    let cases = format!("target: {{ adapter: postgres, at: '{url}' }}\ncases: [{{ workload: bank }}]\n");
+    let cases =
+        format!("target: {{ adapter: postgres, at: '{url}' }}\ncases: [{{ workload: bank }}]\n");
     shell.write("cases.yaml", &cases);
-    shell.write("wrong.yaml", &format!("target: {{ at: '{url}', colour: red }}"));
+    shell.write(
+        "wrong.yaml",
+        &format!("target: {{ at: '{url}', colour: red }}"),
+    );
     fs::create_dir(shell.path().join("runs")).expect("a folder");
     let schism = |args: &[&str], code: i32| {
         let mut command = shell.command(args);
-        command.env("GITHUB_ACTIONS", "true").env("GITHUB_STEP_SUMMARY", "runs/step.md");
+        command
+            .env("GITHUB_ACTIONS", "true")
+            .env("GITHUB_STEP_SUMMARY", "runs/step.md");
         let ended = ended(command.output().expect("it starts")).code(code);
         let said = format!("{}{}", ended.out, ended.err);
         assert!(!said.contains(PLANTED), "{said}");
@@ -70,7 +76,10 @@ fn the_password_of_a_url_reaches_the_server_and_nothing_else() {
     ] {
         schism(args, 4);
         let heard = Vec::from_iter(heard.try_iter());
-        assert!(!heard.is_empty() && heard.iter().all(|it| it == "sesame/1"), "{args:?}: {heard:?}");
+        assert!(
+            !heard.is_empty() && heard.iter().all(|it| it == "sesame/1"),
+            "{args:?}: {heard:?}"
+        );
     }
     assert!(schism(&["config", "show", "cases.yaml"], 0).contains("me:$SCHISM_PASSWORD@"));
     let unencoded = url.replace("%2F", "/");
@@ -88,7 +97,10 @@ fn the_password_of_a_url_reaches_the_server_and_nothing_else() {
     let recorded = url.replace("sesame%2F1", "$SCHISM_PASSWORD");
     let again = ["run", "postgres", "--at", &recorded];
     assert!(schism(&again, 2).contains("set the variable SCHISM_PASSWORD"));
-    let output = shell.command(&again).env("SCHISM_PASSWORD", "other").output();
+    let output = shell
+        .command(&again)
+        .env("SCHISM_PASSWORD", "other")
+        .output();
     ended(output.expect("it starts")).code(4);
     assert_eq!(heard.try_recv().as_deref(), Ok("other"));
 }

@@ -14,7 +14,9 @@ run: { time: 3s, rate: 500/s, op_timeout: 500ms }
 
 fn events(ended: &Ended) -> Vec<Value> {
     let lines = ended.out.lines();
-    lines.map(|line| serde_json::from_str(line).expect("JSON")).collect()
+    lines
+        .map(|line| serde_json::from_str(line).expect("JSON"))
+        .collect()
 }
 
 #[test]
@@ -22,7 +24,9 @@ fn events(ended: &Ended) -> Vec<Value> {
 fn a_bug_is_reported_once_repeated_accepted_and_merged() {
     let shell = Shell::new();
     shell.write("broken.yaml", BROKEN);
-    let hunt = |more: &[&str]| shell.schism(&[&["hunt", "broken.yaml", "--blind", "--json"], more].concat());
+    let hunt = |more: &[&str]| {
+        shell.schism(&[&["hunt", "broken.yaml", "--blind", "--json"], more].concat())
+    };
     let found = events(&hunt(&["--until-fail", "--tries", "2", "--budget", "3m"]).code(1));
     let verdict = &found[found.len() - 1];
     let [bug] = &verdict["bugs"].as_array().expect("a list")[..] else {
@@ -38,7 +42,9 @@ fn a_bug_is_reported_once_repeated_accepted_and_merged() {
     let kept = std::fs::read_dir(folder.parent().expect("a parent")).expect("a folder");
     assert!(kept.count() <= 2);
     let recipe = folder.join("schism.yaml").display().to_string();
-    shell.schism(&["repro", &recipe, "--first", "--tries", "20"]).code(1);
+    shell
+        .schism(&["repro", &recipe, "--first", "--tries", "20"])
+        .code(1);
 
     shell.schism(&["accept", text("id")]).code(0);
     let again = hunt(&["--budget", "20s", "--runs", "other", "--shard", "2/2"]);

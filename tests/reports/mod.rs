@@ -70,12 +70,15 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
         assert!(time.contains(part), "{part:?} is not in\n{time}");
     }
     the_pages_are_made_again(&shell);
-    let bug = || std::fs::read_to_string(shell.path().join("runs/latest/bug.md")).expect("a bug report");
+    let bug =
+        || std::fs::read_to_string(shell.path().join("runs/latest/bug.md")).expect("a bug report");
     for part in ["`read_quorum=1`", "## Steps", "## Logs", "not yet repeated"] {
         assert!(bug().contains(part), "{part:?} is not in\n{}", bug());
     }
     let page = bug();
-    let recipe = page.split_once("```yaml\n").and_then(|(_, rest)| rest.split_once("```"));
+    let recipe = page
+        .split_once("```yaml\n")
+        .and_then(|(_, rest)| rest.split_once("```"));
     shell.write("bug.yaml", recipe.expect("a recipe").0);
     let shown = shell.schism(&["config", "show", "bug.yaml"]).code(0).out;
     let meta = std::fs::read(shell.path().join("runs/latest/meta.json")).expect("a record");

@@ -20,7 +20,7 @@ use super::{
 use crate::{
     Case, Kind,
     at::{Aim, Place, one_or_many},
-    plan::{About, Action, Expect, Fault, Plan, Skip, View},
+    plan::{About, Action, Expect, Fault, Leaders, Plan, Skip, View},
 };
 
 /// Records in a file that the member will be removed, and then requests the removal. Arguments: `MARK REMOVE`. `MARK` is the name
@@ -99,6 +99,9 @@ impl Fault for Membership {
             .system
             .membership()
             .ok_or_else(|| Skip("members of this target cannot leave and join".into()))?;
+        if matches!(view.leaders, Leaders::Said(leaders, _) if leaders.is_empty()) {
+            return Err(Skip("members cannot change while no node leads".into()));
+        }
         let processes = process::controlled(view)?;
         let mut probes = Vec::new();
         let act = |node: &Node| {
@@ -136,7 +139,7 @@ impl Fault for Membership {
         }
         Ok(Plan { probes, ..plan })
     }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
+    fn wants_leader(&self, _nodes: usize, has_leader: bool, _seed: u64) -> bool {
+        has_leader
     }
 }

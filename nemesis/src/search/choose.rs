@@ -280,7 +280,8 @@ impl Chooser {
             .is_some_and(|here| here.seen > 0);
         // Blind faults already fall near the moments that come all the time.
         let usual = covered.seen as f64 / self.all.causes.values().sum::<u64>().max(1) as f64;
-        let base = (0.5 * usual.ln_1p()).min(2.0) + 1.5 * all.struck as f64
+        let base = (0.5 * usual.ln_1p()).min(2.0)
+            + 1.5 * all.struck as f64
             + 4.0 * all.not_reached.saturating_sub(all.struck) as f64
             + if is_here { 0.0 } else { 6.0 }
             + if cue.phase.is_some() { 1.5 } else { 0.0 };

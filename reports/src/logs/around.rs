@@ -38,7 +38,11 @@ fn window(view: &FindingView) -> std::ops::RangeInclusive<i64> {
 }
 
 /// Selects one node's lines for each finding, by the finding's number. `raw` has the text of each line as it is in the log.
-pub(super) fn select(report: &Report, lines: &[LogLine], raw: &[&str]) -> BTreeMap<usize, Vec<LogLine>> {
+pub(super) fn select(
+    report: &Report,
+    lines: &[LogLine],
+    raw: &[&str],
+) -> BTreeMap<usize, Vec<LogLine>> {
     let share = (LINES / report.meta.nodes.len().max(1)).clamp(2, 16);
     let whole = |at: usize| LogLine {
         text: inert(&Line::read(raw[at]).text.replace('\t', "    "), WIDTH),
@@ -59,17 +63,26 @@ fn choose(report: &Report, view: &FindingView, lines: &[LogLine], share: usize) 
     let window = window(view);
     let is_past = |line: &LogLine| line.at.is_none_or(|at| at <= *window.end());
     let mut chosen = BTreeSet::new();
-    if let Some(panic) = lines.iter().rposition(|l| l.kind == LogKind::Panic && is_past(l)) {
+    if let Some(panic) = lines
+        .iter()
+        .rposition(|l| l.kind == LogKind::Panic && is_past(l))
+    {
         let trace = lines[panic + 1..].iter().take(TRACE);
         chosen.extend(panic..=panic + trace.take_while(|line| line.continues).count());
     }
     let mut faults = report.faults.iter().map(|fault| &fault.span);
     let last = faults.rfind(|fault| fault.overlaps(Nanos(0), until));
-    let edges = last.into_iter().flat_map(|f| [Some(f.began), f.healed]).flatten();
+    let edges = last
+        .into_iter()
+        .flat_map(|f| [Some(f.began), f.healed])
+        .flatten();
     let moments = Vec::from_iter(edges.chain([from, until]).map(signed));
     let distance = |(place, line): (usize, &LogLine)| {
         let at = line.at.filter(|at| window.contains(at))?;
-        Some((moments.iter().map(|moment| moment.abs_diff(at)).min()?, place))
+        Some((
+            moments.iter().map(|moment| moment.abs_diff(at)).min()?,
+            place,
+        ))
     };
     let mut near = Vec::from_iter(lines.iter().enumerate().filter_map(distance));
     near.sort_unstable();
@@ -102,7 +115,10 @@ fn choose(report: &Report, view: &FindingView, lines: &[LogLine], share: usize) 
 
 /// Returns the wall-clock time of a moment of the run, such as `12:00:38.123`.
 pub(crate) fn wall_clock(report: &Report, at: i64) -> Option<String> {
-    let at = report.meta.zero?.checked_add_signed(TimeDelta::nanoseconds(at))?;
+    let at = report
+        .meta
+        .zero?
+        .checked_add_signed(TimeDelta::nanoseconds(at))?;
     Some(at.format("%H:%M:%S%.3f").to_string())
 }
 
@@ -118,15 +134,19 @@ impl Excerpt {
     /// Returns the excerpt for a finding, or `None` if no node has a line for it.
     pub(crate) fn of(report: &Report, view: &FindingView) -> Option<Self> {
         let nodes = &report.logs.as_ref()?.nodes;
-        let own = nodes.iter().filter_map(|node| node.around.get(&view.number));
+        let own = nodes
+            .iter()
+            .filter_map(|node| node.around.get(&view.number));
         let row = |line: &LogLine| (line.at, time(line), format!("{}  {}", line.node, line.text));
         let mut rows = Vec::from_iter(own.flatten().map(row));
         if rows.is_empty() {
             return None;
         }
-        let mut caption = "A selection; the whole logs are in the run's folder, under nodes/.".to_owned();
+        let mut caption =
+            "A selection; the whole logs are in the run's folder, under nodes/.".to_owned();
         if let Some(zero) = report.meta.zero.filter(|_| report.timed) {
-            let mark = |at: Nanos, text: String| (Some(signed(at)), at.to_string(), format!(">>  {text}"));
+            let mark =
+                |at: Nanos, text: String| (Some(signed(at)), at.to_string(), format!(">>  {text}"));
             let window = window(view);
             let applied = report.faults.iter().filter(|f| f.span.injected.is_some());
             let steps = applied.flat_map(|fault| {
@@ -136,7 +156,10 @@ impl Excerpt {
             let steps = steps.filter(|(at, ..)| window.contains(&signed(*at)));
             let last = steps.rev().take(2 * MAX_FAULTS);
             rows.extend(last.map(|(at, step, fault)| mark(at, format!("{step}: {}", fault.label))));
-            rows.push(mark(view.finding.until, format!("seen: {}", view.finding.title)));
+            rows.push(mark(
+                view.finding.until,
+                format!("seen: {}", view.finding.title),
+            ));
             caption.push_str(&format!(
                 " Each line has the time in UTC (the run began on {}), the time since the run began, and the node. Lines with >> are \
                  from the test.",
@@ -144,7 +167,9 @@ impl Excerpt {
             ));
         }
         rows.sort_by_key(|(at, ..)| at.unwrap_or(i64::MAX));
-        let line = |(at, since, text): (Option<i64>, String, String)| match at.and_then(|at| wall_clock(report, at)) {
+        let line = |(at, since, text): (Option<i64>, String, String)| match at
+            .and_then(|at| wall_clock(report, at))
+        {
             Some(wall) => format!("{wall}  {since}  {text}"),
             None => text,
         };

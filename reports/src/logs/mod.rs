@@ -15,9 +15,12 @@ use std::collections::BTreeMap;
 use history::Nanos;
 use serde::Serialize;
 
-pub(crate) use self::{around::{Excerpt, wall_clock}, words::{clock, picked, time}};
 use self::{align::Alignment, line::Line};
 pub use self::{align::NodeClock, line::LogKind};
+pub(crate) use self::{
+    around::{Excerpt, wall_clock},
+    words::{clock, picked, time},
+};
 use crate::{
     Report,
     escape::{VALUE, inert},

@@ -31,7 +31,14 @@ fn log(node: &str, text: String) -> NodeLog {
 #[test]
 fn a_finding_shows_the_lines_of_all_nodes_around_it_however_long_the_logs_are() {
     let report = fixture::whole();
-    let noise = |n: i64| line(&report, n - 25_000, &format!("error {}", "x".repeat(n as usize % 90))).0;
+    let noise = |n: i64| {
+        line(
+            &report,
+            n - 25_000,
+            &format!("error {}", "x".repeat(n as usize % 90)),
+        )
+        .0
+    };
     let (near, wall) = line(&report, -700, "dropped the tail of the journal");
     let busy = String::from_iter((0..500).map(noise)) + &near;
     let quiet = line(&report, -20_000, "last words").0 + &line(&report, 20_000, "much later").0;
@@ -41,13 +48,20 @@ fn a_finding_shows_the_lines_of_all_nodes_around_it_however_long_the_logs_are() 
     for text in [
         card.split_once("</pre>").expect("its end").0,
         &text::card(&report, 1, Style::PLAIN).expect("a card"),
-        bug::page(&report, &Facts::default()).expect("a finding").split("## Also").next().expect("text"),
+        bug::page(&report, &Facts::default())
+            .expect("a finding")
+            .split("## Also")
+            .next()
+            .expect("text"),
     ] {
         let mut lines = text.lines();
         let near = lines.find(|line| line.contains("n4  dropped the tail"));
         assert!(near.is_some_and(|line| line.contains(&wall)), "{text}");
         assert!(text.contains("n5  last words"), "{text}");
-        assert!(!text.contains("much later") && !text.contains("xxx"), "{text}");
+        assert!(
+            !text.contains("much later") && !text.contains("xxx"),
+            "{text}"
+        );
     }
 }
 
@@ -61,7 +75,8 @@ fn the_steps_have_only_the_faults_before_the_finding() {
     let applied = report.faults.iter().filter(|f| f.span.injected.is_some());
     let (before, after): (Vec<_>, Vec<_>) = applied.partition(|f| f.span.began <= until);
     assert!(!before.is_empty() && !after.is_empty());
-    let has = |fault: &&schism_reports::FaultView| steps.contains(&format!("At {} ", fault.span.began));
+    let has =
+        |fault: &&schism_reports::FaultView| steps.contains(&format!("At {} ", fault.span.began));
     assert!(before.iter().all(has) && !after.iter().any(has), "{steps}");
 }
 

@@ -11,7 +11,7 @@ use serde_json::Value;
 use tokio::{net::TcpStream, time::timeout};
 
 pub use crate::{errors::GatewayError, stream::Messages};
-use crate::{requests, security::Security, stream::Connection};
+use crate::{https::Https, requests, security::Security, stream::Connection};
 
 /// The time limit for opening a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -20,6 +20,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Debug, Clone)]
 pub struct Gateway {
     http: http::Client,
+    https: Arc<Https>,
     /// The address and the port of the member.
     host: String,
     address: String,
@@ -45,13 +46,13 @@ impl Gateway {
         port: u16,
         security: Arc<Security>,
     ) -> Result<Self, GatewayError> {
-        let http = security
-            .configure(http::client(CONNECT_TIMEOUT))
+        let http = http::client(CONNECT_TIMEOUT)
             .pool_max_idle_per_host(1)
             .build()
             .map_err(|e| GatewayError::Connect(kit::causes(&e)))?;
         Ok(Self {
             http,
+            https: Arc::default(),
             host: kit::host_port(address, port),
             address: address.to_owned(),
             security,
@@ -75,7 +76,7 @@ impl Gateway {
         if let Some(token) = self.token().await.map_err(unsent)? {
             request = request.header(http::header::AUTHORIZATION, token.reveal());
         }
-        send(request).await
+        self.send(request).await
     }
 
     /// Begins a request with these messages. Returns the response stream, on which the member may send messages at any time.
@@ -94,7 +95,7 @@ impl Gateway {
 
     /// Returns the member's version. Unlike its status, this needs no permission.
     pub(crate) async fn version(&self) -> Result<String, GatewayError> {
-        let answer = send(self.http.get(self.url("version"))).await?;
+        let answer = self.send(self.http.get(self.url("version"))).await?;
         let version = answer["etcdserver"].as_str().map(str::to_owned);
         version.ok_or_else(|| GatewayError::strange(&answer))
     }
@@ -122,12 +123,13 @@ impl Gateway {
         let (None, Some(login)) = (&known, self.security.login()) else {
             return Ok(known);
         };
-        let answer = send(
-            self.http
-                .post(self.url("v3/auth/authenticate"))
-                .json(&login),
-        )
-        .await?;
+        let answer = self
+            .send(
+                self.http
+                    .post(self.url("v3/auth/authenticate"))
+                    .json(&login),
+            )
+            .await?;
         let token = answer["token"]
             .as_str()
             .map(|token| Password::new(token.to_owned()));
@@ -139,19 +141,22 @@ impl Gateway {
     }
 
     fn url(&self, path: &str) -> String {
-        let scheme = self.security.connector().map_or("http", |_| "https");
-        format!("{scheme}://{}/{path}", self.host)
+        format!("http://{}/{path}", self.host)
     }
-}
 
-async fn send(request: http::RequestBuilder) -> Result<Value, GatewayError> {
-    let response = http::send::<Infallible>(request).await;
-    let response = response.map_err(|error| match error {
-        http::Error::NotConnected(why) => GatewayError::Connect(why),
-        http::Error::NoAnswer(why) => GatewayError::Lost(why),
-        http::Error::Malformed { status, body } => GatewayError::Strange { status, body },
-    })?;
-    answer(response.status.as_u16(), &response.text)
+    async fn send(&self, request: http::RequestBuilder) -> Result<Value, GatewayError> {
+        if self.security.connector().is_some() {
+            let (status, text) = self.https.send(request, self.connect()).await?;
+            return answer(status, &text);
+        }
+        let response = http::send::<Infallible>(request).await;
+        let response = response.map_err(|error| match error {
+            http::Error::NotConnected(why) => GatewayError::Connect(why),
+            http::Error::NoAnswer(why) => GatewayError::Lost(why),
+            http::Error::Malformed { status, body } => GatewayError::Strange { status, body },
+        })?;
+        answer(response.status.as_u16(), &response.text)
+    }
 }
 
 /// Converts the error of a login into that of the request, which was not sent.

@@ -14,6 +14,7 @@ mod compaction;
 mod election;
 pub mod errors;
 pub mod gateway;
+mod https;
 mod lease;
 mod lock;
 mod membership;

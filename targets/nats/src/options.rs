@@ -7,7 +7,7 @@ const MOST: usize = 5;
 
 /// The settings of a run against NATS.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
+#[serde(default, deny_unknown_fields)]
 pub struct Options {
     /// The NATS setting `sync_interval`, which decides when a message reaches the disk. `always` means before the message is
     /// acknowledged, and a duration such as `2m` means up to two minutes later. If the setting is empty, `always` is used, provided

@@ -57,7 +57,11 @@ pub(crate) fn all(options: &Options, several: bool) -> Vec<Caveat> {
 pub(crate) fn of_settings(settings: &BTreeMap<String, String>) -> Option<Caveat> {
     let text = "with `wal_sync_method` set to `none`, quorum queues confirm messages before they reach the disk: the last ones may be lost in a power failure";
     let method = settings.get("advanced.ra.wal_sync_method")?;
-    (method == "none").then(|| Caveat::new(text).explains(LOST_MESSAGE).after(POWER_FAILURES))
+    (method == "none").then(|| {
+        Caveat::new(text)
+            .explains(LOST_MESSAGE)
+            .after(POWER_FAILURES)
+    })
 }
 
 /// Returns the failures that are part of RabbitMQ's design.

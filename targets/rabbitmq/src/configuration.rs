@@ -12,15 +12,24 @@ pub(crate) const USER: &str = "schism";
 /// What the names of settings for `advanced.config` begin with: `advanced.APPLICATION.KEY`.
 const ADVANCED: &str = "advanced.";
 /// The settings on which schism relies to reach a server.
-const RESERVED: &[&str] = &["listeners.tcp.default", "default_user", "default_pass", "default_vhost"];
+const RESERVED: &[&str] = &[
+    "listeners.tcp.default",
+    "default_user",
+    "default_pass",
+    "default_vhost",
+];
 
 /// Checks the user's settings.
 pub(crate) fn check(settings: &BTreeMap<String, String>) -> Result<(), String> {
     for (name, value) in settings {
         let why = match name.strip_prefix(ADVANCED) {
-            _ if RESERVED.contains(&name.as_str()) => "cannot be changed, because schism needs its own value to reach the server",
+            _ if RESERVED.contains(&name.as_str()) => {
+                "cannot be changed, because schism needs its own value to reach the server"
+            }
             _ if value.is_empty() => "needs a value",
-            Some(rest) if !rest.contains('.') => "needs an Erlang application and a key, as in advanced.rabbit.KEY",
+            Some(rest) if !rest.contains('.') => {
+                "needs an Erlang application and a key, as in advanced.rabbit.KEY"
+            }
             _ => continue,
         };
         return Err(format!("settings: {name} {why}"));
@@ -32,11 +41,19 @@ pub(crate) fn check(settings: &BTreeMap<String, String>) -> Result<(), String> {
 pub(crate) fn advanced(settings: &BTreeMap<String, String>) -> String {
     let mut applications = BTreeMap::<&str, Vec<String>>::new();
     for (name, value) in settings {
-        if let Some((application, key)) = name.strip_prefix(ADVANCED).and_then(|rest| rest.split_once('.')) {
-            applications.entry(application).or_default().push(format!("{{'{key}', {value}}}"));
+        if let Some((application, key)) = name
+            .strip_prefix(ADVANCED)
+            .and_then(|rest| rest.split_once('.'))
+        {
+            applications
+                .entry(application)
+                .or_default()
+                .push(format!("{{'{key}', {value}}}"));
         }
     }
-    let all = applications.iter().map(|(name, keys)| format!("{{'{name}', [{}]}}", keys.join(", ")));
+    let all = applications
+        .iter()
+        .map(|(name, keys)| format!("{{'{name}', [{}]}}", keys.join(", ")));
     format!("[{}].", Vec::from_iter(all).join(", "))
 }
 
@@ -46,7 +63,12 @@ pub(crate) fn name(node: &Node) -> String {
 }
 
 /// Returns `rabbitmq.conf`, which is the same on all nodes. The user's `settings` replace the lines of the same names.
-pub(crate) fn text(nodes: &[Node], password: &Password, options: &Options, settings: &BTreeMap<String, String>) -> String {
+pub(crate) fn text(
+    nodes: &[Node],
+    password: &Password,
+    options: &Options,
+    settings: &BTreeMap<String, String>,
+) -> String {
     let mut text = format!(
         "listeners.tcp.default = {PORT}\ndefault_user = {USER}\ndefault_pass = {}\n\
          cluster_partition_handling = {}\n",
@@ -62,10 +84,16 @@ pub(crate) fn text(nodes: &[Node], password: &Password, options: &Options, setti
             ));
         }
     }
-    let kept = |line: &&str| line.split_once(" = ").is_none_or(|(name, _)| !settings.contains_key(name));
+    let kept = |line: &&str| {
+        line.split_once(" = ")
+            .is_none_or(|(name, _)| !settings.contains_key(name))
+    };
     let own = text.lines().filter(kept).map(|line| format!("{line}\n"));
-    let chosen = settings.iter().filter(|(name, _)| !name.starts_with(ADVANCED));
-    own.chain(chosen.map(|(name, value)| format!("{name} = {value}\n"))).collect()
+    let chosen = settings
+        .iter()
+        .filter(|(name, _)| !name.starts_with(ADVANCED));
+    own.chain(chosen.map(|(name, value)| format!("{name} = {value}\n")))
+        .collect()
 }
 
 #[cfg(test)]
@@ -92,9 +120,20 @@ mod tests {
 
     #[test]
     fn settings_replace_lines_or_go_to_the_advanced_file() {
-        let settings = [("cluster_partition_handling", "ignore"), ("advanced.ra.a", "1"), ("advanced.ra.b", "none")];
-        let settings = settings.map(|(name, value)| (name.into(), value.into())).into();
-        let text = text(&[], &Password::new("sesame"), &Options::default(), &settings);
+        let settings = [
+            ("cluster_partition_handling", "ignore"),
+            ("advanced.ra.a", "1"),
+            ("advanced.ra.b", "none"),
+        ];
+        let settings = settings
+            .map(|(name, value)| (name.into(), value.into()))
+            .into();
+        let text = text(
+            &[],
+            &Password::new("sesame"),
+            &Options::default(),
+            &settings,
+        );
         assert!(text.ends_with("sesame\ncluster_partition_handling = ignore\n"));
         assert_eq!(advanced(&settings), "[{'ra', [{'a', 1}, {'b', none}]}].");
         assert_eq!(check(&settings), Ok(()));

@@ -30,14 +30,27 @@ pub(crate) struct Access {
 
 impl Access {
     pub(crate) fn new(servers: Vec<Server>, login: Login) -> Self {
-        Self { servers, login, vhost: USUAL_VHOST.to_owned(), tls: None }
+        Self {
+            servers,
+            login,
+            vhost: USUAL_VHOST.to_owned(),
+            tls: None,
+        }
     }
 
     /// Uses another virtual host, and encrypts the connections if the login asks for it.
-    pub(crate) fn attaching(self, vhost: &str, certificate: Option<ClientCertificate>) -> Result<Self, String> {
+    pub(crate) fn attaching(
+        self,
+        vhost: &str,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Self, String> {
         let tls = self.login.tls.clone();
         let tls = Encryption { tls, certificate }.openssl()?;
-        Ok(Self { vhost: vhost.to_owned(), tls: tls.map(|tls| tls.build()), ..self })
+        Ok(Self {
+            vhost: vhost.to_owned(),
+            tls: tls.map(|tls| tls.build()),
+            ..self
+        })
     }
 
     /// Opens a connection to a node.
@@ -100,7 +113,9 @@ async fn greet(mut stream: impl AsyncRead + AsyncWrite + Unpin) -> Result<String
             return Ok(version);
         }
         if stream.read_buf(&mut said).await.map_err(failed)? == 0 {
-            return Err("the server closed the connection without reporting its version".to_owned());
+            return Err(
+                "the server closed the connection without reporting its version".to_owned(),
+            );
         }
     }
 }

@@ -87,8 +87,7 @@ pub(crate) const TABLE: ErrorTable<u16> = ErrorTable::new(ROWS, CLASSES);
 
 /// Converts an error that occurred while connecting.
 pub(crate) fn of_connection(error: Error) -> ConnectError {
-    let permanent =
-        matches!(error.kind(), ErrorKind::ProtocolError(reply) if [ACCESS_REFUSED, NOT_ALLOWED].contains(&reply.get_id()));
+    let permanent = matches!(error.kind(), ErrorKind::ProtocolError(reply) if [ACCESS_REFUSED, NOT_ALLOWED].contains(&reply.get_id()));
     ConnectError::new(permanent, kit::causes(&error))
 }
 
@@ -171,6 +170,9 @@ mod tests {
             let reply = lapin::protocol::AMQPError::from_id(code, "".into());
             of_connection(ErrorKind::ProtocolError(reply.expect("a reply code")).into()).permanent
         };
-        assert_eq!([403, 530, 320, 541].map(permanent), [true, true, false, false]);
+        assert_eq!(
+            [403, 530, 320, 541].map(permanent),
+            [true, true, false, false]
+        );
     }
 }

@@ -9,12 +9,13 @@ use workloads::{Logs, Queues as QueueWorkload};
 use crate::{
     Options, PartitionHandling, Queues, Rabbitmq,
     attached::RunningServers,
-    caveats, configuration,
-    options::USUAL_VHOST,
-    software::SOFTWARE,
+    caveats,
     client::{Clients, Declared},
+    configuration,
     connection::Access,
     log::Reader,
+    options::USUAL_VHOST,
+    software::SOFTWARE,
 };
 
 /// The time within which a client must log in. A busy server checks passwords slowly.
@@ -64,7 +65,11 @@ impl kit::Product for Product {
         Self::deployed(options, Release::usual(&SOFTWARE), nodes)
     }
 
-    fn deployed(mut options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
+    fn deployed(
+        mut options: Options,
+        release: Release,
+        nodes: Vec<Node>,
+    ) -> Result<Service, String> {
         if options.vhost != USUAL_VHOST && !nodes.is_empty() {
             return Err("vhost: can be set only for a server that is already running".to_owned());
         }
@@ -88,7 +93,11 @@ impl kit::Product for Product {
         Self::attached_as(options, servers, None)
     }
 
-    fn attached_as(options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
+    fn attached_as(
+        options: Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
         if options.partition_handling != PartitionHandling::default() {
             return Err(
                 "partition_handling: cannot be set for servers that are already running".to_owned(),

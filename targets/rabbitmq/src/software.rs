@@ -17,14 +17,46 @@ pub(crate) const SOFTWARE: Software = Software {
     files: &["rabbitmq-server"],
     version: VERSION,
     tiny: &[
-        Tiny::new("raft.wal_max_size_bytes", "65536", "rolls of the write-ahead log"),
-        Tiny::new("raft.segment_max_entries", "32", "new segments of quorum queues"),
-        Tiny::new("raft.snapshot_chunk_size", "256", "snapshots that are sent in several parts"),
-        Tiny::new("advanced.rabbit.quorum_snapshot_interval", "32", "snapshots of quorum queues"),
-        Tiny::new("advanced.rabbit.quorum_min_checkpoint_interval", "32", "checkpoints of quorum queues"),
-        Tiny::new("advanced.osiris.max_segment_size_chunks", "32", "new segments of streams"),
-        Tiny::new("queue_index_embed_msgs_below", "0", "use of the message store by classic queues"),
-        Tiny::new("advanced.rabbit.msg_store_file_size_limit", "16384", "compactions of the message store"),
+        Tiny::new(
+            "raft.wal_max_size_bytes",
+            "65536",
+            "rolls of the write-ahead log",
+        ),
+        Tiny::new(
+            "raft.segment_max_entries",
+            "32",
+            "new segments of quorum queues",
+        ),
+        Tiny::new(
+            "raft.snapshot_chunk_size",
+            "256",
+            "snapshots that are sent in several parts",
+        ),
+        Tiny::new(
+            "advanced.rabbit.quorum_snapshot_interval",
+            "32",
+            "snapshots of quorum queues",
+        ),
+        Tiny::new(
+            "advanced.rabbit.quorum_min_checkpoint_interval",
+            "32",
+            "checkpoints of quorum queues",
+        ),
+        Tiny::new(
+            "advanced.osiris.max_segment_size_chunks",
+            "32",
+            "new segments of streams",
+        ),
+        Tiny::new(
+            "queue_index_embed_msgs_below",
+            "0",
+            "use of the message store by classic queues",
+        ),
+        Tiny::new(
+            "advanced.rabbit.msg_store_file_size_limit",
+            "16384",
+            "compactions of the message store",
+        ),
     ],
     upgrade,
     restarts_within: Duration::from_secs(15),
@@ -49,10 +81,18 @@ mod tests {
     #[test]
     fn an_upgrade_skips_no_series_except_after_3_13() {
         let way = |from: &str, to: &str| upgrade(&Version::new(from), &Version::new(to)).ok();
-        for (from, to) in [("4.2.4", "4.2.5"), ("3.12.13", "3.13.7"), ("3.13.7", "4.2.5")] {
+        for (from, to) in [
+            ("4.2.4", "4.2.5"),
+            ("3.12.13", "3.13.7"),
+            ("3.13.7", "4.2.5"),
+        ] {
             assert_eq!(way(from, to), Some(Way::OneWay), "{from} {to}");
         }
-        for (from, to) in [("3.10.8", "3.12.13"), ("3.12.13", "4.0.0"), ("4.1.3", "4.3.0")] {
+        for (from, to) in [
+            ("3.10.8", "3.12.13"),
+            ("3.12.13", "4.0.0"),
+            ("4.1.3", "4.3.0"),
+        ] {
             assert_eq!(way(from, to), None, "{from} {to}");
         }
     }

@@ -3,8 +3,8 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Administration, Membership, Upgrades, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Password, Primaries,
-    Processes, RemoteExt as _, Replicas, System,
+    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse,
+    Membership, Node, Password, Primaries, Processes, RemoteExt as _, Replicas, System, Upgrades,
 };
 use kit::{Login, Release, Server, Tls, Unhealthy};
 
@@ -112,14 +112,22 @@ impl Rabbitmq {
     }
 
     /// Returns the command that calls a shell function of `ask.sh` or of `script`. `call` is its name and its arguments.
-    pub(crate) fn call<'a>(&self, script: &str, call: impl IntoIterator<Item = &'a str>) -> Command {
+    pub(crate) fn call<'a>(
+        &self,
+        script: &str,
+        call: impl IntoIterator<Item = &'a str>,
+    ) -> Command {
         let args = std::iter::once(HOME).chain(call);
-        self.release.script(&format!("{ASK}{script}\"$@\""), args).root()
+        self.release
+            .script(&format!("{ASK}{script}\"$@\""), args)
+            .root()
     }
 
     /// Sends an Erlang expression to a node, and returns the value of the expression.
     fn ask(&self, cluster: &Cluster, node: &Node, expression: &str) -> Result<String, String> {
-        let ask = self.call("", ["ask", "127.0.0.1", "5", expression]).idempotent();
+        let ask = self
+            .call("", ["ask", "127.0.0.1", "5", expression])
+            .idempotent();
         let said = cluster.remote(&node.name).run(&ask);
         let said = said.map_err(|_| "it does not answer".to_owned())?.text();
         let value = expressions::value(&said).map(str::to_owned);

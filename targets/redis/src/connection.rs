@@ -69,11 +69,19 @@ impl Access {
     }
 
     /// Uses another database, and encrypts the connections if the login asks for it.
-    pub(crate) fn attaching(self, database: u16, certificate: Option<ClientCertificate>) -> Result<Self, String> {
+    pub(crate) fn attaching(
+        self,
+        database: u16,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Self, String> {
         let tls = self.login.tls.clone();
         let tls = Encryption { tls, certificate }.openssl()?;
         let tls = tls.map(|tls| tls.build());
-        Ok(Self { database, tls, ..self })
+        Ok(Self {
+            database,
+            tls,
+            ..self
+        })
     }
 
     /// Returns the source that tells a client which server to use.

@@ -83,7 +83,9 @@ impl kit::Product for Product {
 
     fn deployed(options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
         if options.database != 0 && !nodes.is_empty() {
-            return Err("database: can be set only for a server that is already running".to_owned());
+            return Err(
+                "database: can be set only for a server that is already running".to_owned(),
+            );
         }
         configuration::check(release.settings())?;
         let replicas = match nodes.len() {
@@ -129,8 +131,10 @@ impl kit::Product for Product {
         };
         // Clients talk to the server that the user named. They do not ask any sentinel.
         let guide = Guide::of(options.topology, 1);
-        let access =
-            Arc::new(Access::new(servers.at.clone(), login, guide).attaching(options.database, certificate)?);
+        let access = Arc::new(
+            Access::new(servers.at.clone(), login, guide)
+                .attaching(options.database, certificate)?,
+        );
         let nodes = servers.at.iter().map(|server| server.node.clone());
         let nodes: Vec<Node> = nodes.collect();
         let settings = Settings::read(&access, &nodes);
