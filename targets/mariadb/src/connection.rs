@@ -4,9 +4,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use control::Password;
 use kit::{ClientCertificate, ConnectError, Encryption, Login, Node, Release, Server, Tls};
-use mysql_async::{
-    Conn, DriverError, Error, IoError, OptsBuilder, SslOpts, prelude::Queryable as _,
-};
+use mysql_async::{Conn, DriverError, Error, IoError, OptsBuilder, prelude::Queryable as _};
 
 use crate::{
     Options, PORT,
@@ -26,7 +24,8 @@ const NO_SUCH_LEVEL: u16 = 8048;
 pub(crate) struct Access {
     servers: Vec<Server>,
     login: Login,
-    encryption: Option<SslOpts>,
+    /// The driver's settings for encryption. Its clones share one TLS context, which is costly to make.
+    encryption: OptsBuilder,
     /// The settings that the user gave to the servers.
     chosen: Variables,
 }
@@ -69,7 +68,8 @@ impl Access {
         Ok(Self {
             servers,
             login,
-            encryption: tls::settings(&Encryption { tls, certificate })?,
+            encryption: OptsBuilder::default()
+                .ssl_opts(tls::settings(&Encryption { tls, certificate })?),
             chosen: Variables::default(),
         })
     }
@@ -84,7 +84,7 @@ impl Access {
                 password: Some(password.clone()),
                 tls: Tls::Off,
             },
-            encryption: None,
+            encryption: OptsBuilder::default(),
             chosen: flags::variables(&[], release),
         };
         (Arc::new(access), password)
@@ -94,7 +94,9 @@ impl Access {
     pub(crate) async fn connect(&self, node: &Node) -> Result<Conn, ConnectError> {
         let server = Server::of(&self.servers, node)?;
         let password = self.login.password.as_ref().map(|p| p.reveal().to_owned());
-        let options = OptsBuilder::default()
+        let options = self
+            .encryption
+            .clone()
             .ip_or_hostname(server.node.address.clone())
             .tcp_port(server.port)
             .user(Some(self.login.user.as_deref().unwrap_or("root")))
@@ -105,8 +107,7 @@ impl Access {
             .client_found_rows(true)
             // Without these values, the driver would ask the server for them at every connection.
             .max_allowed_packet(Some(16 << 20))
-            .wait_timeout(Some(28_800))
-            .ssl_opts(self.encryption.clone());
+            .wait_timeout(Some(28_800));
         match tokio::time::timeout(CONNECT, Conn::new(options)).await {
             Ok(connected) => connected.map_err(|e| self.advise(&e)),
             Err(_) => Err(format!("no connection within {CONNECT:?}").into()),

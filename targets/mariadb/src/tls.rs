@@ -24,7 +24,7 @@ pub(crate) fn settings(encryption: &Encryption) -> Result<Option<SslOpts>, Strin
 }
 
 /// Returns a certificate with its chain and its key as PKCS #12, which is the only form that the driver reads. The archive stays
-/// in memory, and the driver opens it for each connection, so its encryption is as cheap as possible.
+/// in memory.
 fn archive(client: &ClientCertificate) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
     let mut certificates = X509::stack_from_pem(&std::fs::read(&client.cert)?)?.into_iter();
     let own = certificates.next().ok_or("the file holds no certificate")?;
@@ -32,11 +32,6 @@ fn archive(client: &ClientCertificate) -> Result<Vec<u8>, Box<dyn std::error::Er
     certificates.try_for_each(|one| chain.push(one))?;
     let key = PKey::private_key_from_pem(&std::fs::read(&client.key)?)?;
     let mut archive = Pkcs12::builder();
-    archive
-        .pkey(&key)
-        .cert(&own)
-        .ca(chain)
-        .key_iter(1)
-        .mac_iter(1);
+    archive.pkey(&key).cert(&own).ca(chain);
     Ok(archive.build2("")?.to_der()?)
 }
