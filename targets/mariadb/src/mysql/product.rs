@@ -43,6 +43,8 @@ impl kit::Product for Product {
         ),
     ];
 
+    const SAFE: &'static str = include_str!("safe.yaml");
+
     const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
     const ATTACHES: bool = true;
     const ATTACHING: Attaching = attached::ATTACHING;
