@@ -54,7 +54,6 @@ public final class Operator {
             case "return": comeBack(); break;
             case "change-topics": changeTopics(); break;
             case "replace-topic": replaceTopic(); break;
-            case "level": System.out.println(features().finalizedFeatures().get(METADATA).maxVersionLevel()); break;
             case "finalize": finalizeUpgrade(); break;
             default: throw new IllegalArgumentException(task);
         }
@@ -129,13 +128,9 @@ public final class Operator {
 
     /** Raises the version of the metadata to the newest that the servers have. */
     private static void finalizeUpgrade() throws Exception {
-        short newest = features().supportedFeatures().get(METADATA).maxVersion();
+        short newest = admin.describeFeatures().featureMetadata().get().supportedFeatures().get(METADATA).maxVersion();
         FeatureUpdate update = new FeatureUpdate(newest, FeatureUpdate.UpgradeType.UPGRADE);
         admin.updateFeatures(Map.of(METADATA, update), new UpdateFeaturesOptions()).all().get();
-    }
-
-    private static FeatureMetadata features() throws Exception {
-        return admin.describeFeatures().featureMetadata().get();
     }
 
     /** Returns as many brokers as a partition needs, and prefers those in the first list. */

@@ -36,6 +36,8 @@ const RETURN: &str = r#"rm -f left && sh -c "$5" && operator "$1" "$2" "$3" "$4"
 
 /// Prints the last value of `segment.ms` in the node's copy of the metadata log.
 const LAST_CHANGE: &str = r#"cat "$1"/__cluster_metadata-0/*.log 2>/dev/null | LC_ALL=C grep -ao 'segment\.ms.[0-9]*' | tail -n 1 | tr -dc 0-9"#;
+/// Prints the bytes of the last record that sets `metadata.version` in that log.
+const LAST_LEVEL: &str = r#"cat "$1"/__cluster_metadata-0/*.log 2>/dev/null | LC_ALL=C grep -aoP '\x0c\x00\x11metadata\.version..' | tail -n 1 | od -An -w32 -tu1"#;
 /// Prints the node's replicas of the topics whose names begin with `$2`.
 const REPLICAS: &str = r#"cd "$1" && echo "$2"*-0"#;
 
@@ -108,7 +110,10 @@ impl Administration for Kafka {
             ),
         ];
         if self.can_finalize() {
-            chores.push(chore("finalize", self.own_task("level", node)));
+            chores.push(chore(
+                "finalize",
+                Command::script(LAST_LEVEL, [Self::data()]),
+            ));
         }
         chores
     }

@@ -19,9 +19,8 @@ pub(crate) const SOFTWARE: Software = Software {
     files: &["zookeeper-[0-9]*.jar"],
     version: kit::jar_version!("ZooKeeper", "/usr/share/java", "zookeeper"),
     tiny: &[
-        Tiny::new("snapCount", "50", "snapshots"),
-        Tiny::new("preAllocSize", "16", "growth of the transaction log"),
-        Tiny::new("txnLogSizeLimitInKb", "2", "log rolls"),
+        Tiny::new("snapCount", "50", "snapshots and log rolls"),
+        Tiny::new("preAllocSize", "8", "growth of the transaction log"),
         Tiny::new(
             "maxResponseCacheSize",
             "2",
