@@ -43,7 +43,7 @@ fn decoded(text: &str) -> String {
 
 /// Splits a text into a scheme and the rest, if it begins with a scheme.
 fn scheme_of(text: &str) -> Option<(&str, &str)> {
-    let fits = |c: char| c.is_ascii_alphanumeric() || "+-.".contains(c);
+    let fits = |c: char| c.is_ascii_alphanumeric() || "+-._".contains(c);
     let parts = text.split_once("://");
     parts.filter(|(scheme, _)| !scheme.is_empty() && scheme.chars().all(fits))
 }
