@@ -43,18 +43,20 @@ go_fetch() {
     go build -v -mod=mod -trimpath -o "../bin/$detail" "$package" && cd .. && rm -r module
 }
 
+# Debian's Maven writes codes for the terminal to standard error, which would hide its progress. Java ends sooner with quick compilation.
+maven() { MAVEN_OPTS="-XX:TieredStopAtLevel=1 $MAVEN_OPTS" mvn -B "$@" 2>&1; }
 # Maven has no command that lists versions, but it stores the list while it looks for the newest.
 maven_versions() {
-  said=$(mvn -B -X -U dependency:get -Dtransitive=false "-Dartifact=$package:RELEASE:pom")
+  said=$(maven -X -U dependency:get -Dtransitive=false "-Dartifact=$package:RELEASE:pom")
   store=$(printf '%s\n' "$said" | sed -n 's/.*Using local repository at //p' | head -n 1)
   set -- "$store/$(echo "${package%%:*}" | tr . /)/${package#*:}"/maven-metadata-*.xml
   [ -e "$1" ] || { printf '%s\n' "$said" | grep -m 1 ERROR >&2; return 1; }
   cat "$@" | tr '<' '\n' | sed -n 's/^version>//p'
 }
 maven_fetch() {
-  mvn -B -q -C dependency:get -Dtransitive=false "-Dartifact=$package:$version:pom" || return 3
+  maven -q -C dependency:get -Dtransitive=false "-Dartifact=$package:$version:pom" || return 3
   printf %s "$detail" >pom.xml &&
-    mvn -B -C "-Drelease=$version" dependency:copy-dependencies -DincludeScope=runtime "-DoutputDirectory=$PWD/libs"
+    maven -C "-Drelease=$version" dependency:copy-dependencies -DincludeScope=runtime "-DoutputDirectory=$PWD/libs"
 }
 
 npm_versions() {
