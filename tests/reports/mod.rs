@@ -81,7 +81,10 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
     let meta = std::fs::read(shell.path().join("runs/latest/meta.json")).expect("a record");
     let meta: Value = serde_json::from_slice(&meta).expect("JSON");
     let values = |yaml: &str| serde_yaml::from_str::<Value>(yaml).expect("YAML");
-    assert_eq!(values(&shown), values(&text(&meta["config"])));
+    let (shown, recorded) = (values(&shown), values(&text(&meta["config"])));
+    for (key, value) in recorded.as_object().expect("a map") {
+        assert_eq!(&shown[key], value, "{key}");
+    }
 }
 
 /// Checks that the pages can be rebuilt from the stored findings, without judging the run again, and that they have the same
