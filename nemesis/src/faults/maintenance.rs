@@ -128,7 +128,8 @@ impl Fault for Maintenance {
             words.push(format!("{} {node}", chore.name));
             actions.push(Action {
                 node: node.name.clone(),
-                apply: script(APPLY, &[&look, &run]),
+                apply: script(APPLY, &[&look, &run])
+                    .deadline(chore.run.deadline + chore.look.deadline),
                 undo: script(UNDO, &[]).idempotent(),
                 probe: effect(node, probe, Expect::Prints("done".into()), Expect::Anything),
             });
