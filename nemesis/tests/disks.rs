@@ -117,7 +117,7 @@ fn a_power_loss_kills_drops_unsynced_data_in_every_directory_and_restarts() {
             (Role::State, &Expect::Prints("gone".into()))
         );
         assert_eq!(plan.probes[0].role, Role::Effect);
-        assert_eq!(plan.probes[0].after, Expect::Prints("0".into()));
+        assert_eq!(plan.probes[0].after, Expect::Anything);
     }
 }
 

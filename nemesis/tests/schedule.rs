@@ -481,7 +481,7 @@ fn invalid_schedules_are_refused_with_advice() {
         ),
         (
             "{ script: [{ on: full moon, inject: kill }] }",
-            "script[0]: \"full moon\" is not an event to wait for: write leader-change, 1000 ops (calls that ended) or 1000 ok (calls that succeeded) at line 1 column 12",
+            "script[0].on: \"full moon\" is not an event to wait for: write leader-change, 1000 ops (calls that ended) or 1000 ok (calls that succeeded) at line 1 column 18",
         ),
         (
             "{ script: [{ at: 1s, inject: { kill: { every: 5s } } }] }",
@@ -585,7 +585,7 @@ proptest! {
                     prop_assert!(open.values().all(|(_, k)| *k != kind), "two faults of the same kind overlap");
                     prop_assert!(open.insert(fault, (time, kind)).is_none(), "two active faults have the same ID");
                 }
-                Order::Repeat { .. } | Order::Watch { .. } => {
+                Order::Repeat { .. } | Order::At { .. } | Order::Watch { .. } => {
                     prop_assert!(false, "this schedule must only inject and heal");
                 }
                 Order::Heal { fault } => {

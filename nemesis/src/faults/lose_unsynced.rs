@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     choice,
-    on_node::{effect, line, mark, none, same_login, some},
+    on_node::{effect, line, mark, same_login, some},
     process,
 };
 use crate::{
@@ -195,5 +195,6 @@ fn strike(
             .deadline(start.deadline + Duration::from_secs(5)),
         probe: process::state(processes, node, Expect::Prints("gone".into())),
     };
-    Ok((action, effect(node, seen, some(), none())))
+    // Do not look for the test files after the restart: a process that is held at a moment may have locked their directory.
+    Ok((action, effect(node, seen, some(), Expect::Anything)))
 }

@@ -7,6 +7,7 @@
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc},
+    thread::JoinHandle,
     time::{Duration, Instant},
 };
 
@@ -39,6 +40,8 @@ pub(super) struct Traps {
     sight: Sight,
     is_log: fn(&str) -> bool,
     set: Mutex<BTreeMap<FaultId, Trap>>,
+    /// The threads whose answers may no longer be awaited.
+    threads: Mutex<Vec<JoinHandle<()>>>,
 }
 
 #[derive(Clone)]
@@ -65,6 +68,22 @@ impl Default for Traps {
             sight: Sight::default(),
             is_log: |_| true,
             set: Mutex::default(),
+            threads: Mutex::default(),
+        }
+    }
+}
+
+/// No thread may outlive its run, because only a process with one thread can enter the next lab.
+impl Drop for Traps {
+    fn drop(&mut self) {
+        for thread in self
+            .threads
+            .get_mut()
+            .unwrap_or_else(PoisonError::into_inner)
+            .drain(..)
+        {
+            // A panic has been reported where it happened.
+            let _ = thread.join();
         }
     }
 }
@@ -310,6 +329,17 @@ impl Injector {
         Some((trap, spec))
     }
 
+    /// Does work that has a time limit on a thread of its own. The injector waits for the thread when it is dropped.
+    pub(crate) fn aside(&self, work: impl FnOnce() + Send + 'static) {
+        let mut threads = self
+            .traps
+            .threads
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        threads.retain(|thread| !thread.is_finished());
+        threads.push(std::thread::spawn(work));
+    }
+
     /// Returns the names of the nodes that lead.
     pub(crate) fn leading(&self) -> Vec<String> {
         match self.leaders() {
@@ -329,7 +359,7 @@ impl Injector {
                 None => self.request(node, "await-file", &json!({ "dirs": self.directories(node), "name": name(fault), "millis": millis })),
             };
             let (remote, sender) = (Arc::clone(self.cluster.remote(&node.name)), sender.clone());
-            std::thread::spawn(move || {
+            self.aside(move || {
                 let said = command.and_then(|command| remote.run(&command).ok());
                 if said.is_some_and(|said| !said.text().is_empty()) {
                     // The receiver is gone if another node was first.

@@ -102,6 +102,9 @@ pub(super) struct Chooser {
     tour: VecDeque<String>,
     /// Episodes that showed a new moment, each with that moment.
     queue: VecDeque<(Plot, Cue)>,
+    /// By how much the misses outnumber the strikes at moments that were hardly ever seen. It is high if the system's file names
+    /// vary in a way that shapes do not hide, so that most such moments never come again.
+    flukes: u64,
     rng: Pcg64,
 }
 
@@ -138,6 +141,7 @@ impl Chooser {
             run: Coverage::default(),
             all: memory,
             queue: VecDeque::new(),
+            flukes: 0,
             rng: Pcg64::seed_from_u64(seed),
         }
     }
@@ -213,6 +217,19 @@ impl Chooser {
         self.all.merge(&news);
         self.run.merge(&news);
         self.run.episodes.push(episode);
+        let rare = self
+            .run
+            .moments
+            .values()
+            .filter(|covered| covered.seen > 0 && self.is_rare(covered));
+        let (missed, struck) = rare.map(Covered::tries).fold((0, 0), |sum, tries| {
+            (sum.0 + tries.not_reached, sum.1 + tries.struck)
+        });
+        self.flukes = missed.saturating_sub(struck);
+    }
+
+    fn is_rare(&self, covered: &Covered) -> bool {
+        covered.seen <= self.ground.nodes as u64
     }
 
     fn may_strike(&self, cue: &Cue) -> bool {
@@ -280,8 +297,14 @@ impl Chooser {
             .is_some_and(|here| here.seen > 0);
         // Blind faults already fall near the moments that come all the time.
         let usual = covered.seen as f64 / self.all.causes.values().sum::<u64>().max(1) as f64;
-        let base = (0.5 * usual.ln_1p()).min(2.0) + 1.5 * all.struck as f64
+        let base = (0.5 * usual.ln_1p()).min(2.0)
+            + 1.5 * all.struck as f64
             + 4.0 * all.not_reached.saturating_sub(all.struck) as f64
+            + if self.is_rare(covered) {
+                self.flukes as f64
+            } else {
+                0.0
+            }
             + if is_here { 0.0 } else { 6.0 }
             + if cue.phase.is_some() { 1.5 } else { 0.0 };
         let costs = self.ways.iter().filter_map(|way| {
@@ -418,6 +441,8 @@ impl Chooser {
         if let Opening::Together(blows) = &mut opening {
             for _ in 0..others {
                 let cause = self.causes.choose(&mut self.rng).cloned();
+                // A second fault of the same kind would mostly be skipped, to keep a majority.
+                let cause = cause.filter(|cause| blows.iter().all(|blow| blow.cause != cause.name));
                 blows.extend(cause.map(|cause| self.blow(&cause)));
             }
         }

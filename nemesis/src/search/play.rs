@@ -6,6 +6,7 @@ use std::{
     sync::{
         Arc, Mutex, PoisonError,
         atomic::{AtomicBool, AtomicU32, Ordering},
+        mpsc,
     },
     thread::{Scope, ScopedJoinHandle},
     time::{Duration, Instant},
@@ -295,16 +296,17 @@ impl<'a> Stage<'a> {
         }
         let (cluster, system) = self.injector.subject();
         let (cluster, system, within) = (cluster.clone(), Arc::clone(system), self.settle);
-        let asking = std::thread::spawn(move || system.await_healthy(&cluster, within).is_ok());
-        while !asking.is_finished() {
-            if enough() || (self.is_over)() {
-                return false;
+        let (sender, answer) = mpsc::channel();
+        self.injector.aside(move || {
+            // The receiver is gone if the wait has ended.
+            let _ = sender.send(system.await_healthy(&cluster, within).is_ok());
+        });
+        loop {
+            match answer.recv_timeout(BEAT) {
+                Err(mpsc::RecvTimeoutError::Timeout) if !enough() && !(self.is_over)() => {}
+                answer => return answer == Ok(true),
             }
-            std::thread::sleep(BEAT);
         }
-        asking
-            .join()
-            .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
 
     /// Returns how often each moment has come on all nodes since the last survey.

@@ -115,7 +115,7 @@ fn every_moment_is_struck_with_its_cause_and_one_that_does_not_come_is_put_off()
             "{seed}: {coverage:?}"
         );
         assert!(
-            tries(FLUKE).not_reached * 2 < tries(SNAPSHOT).struck,
+            tries(FLUKE).not_reached < tries(SNAPSHOT).struck,
             "{seed}: {coverage:?}"
         );
         assert!(plots.iter().any(|plot| plot.strikes.len() == 2), "{seed}");
@@ -128,6 +128,32 @@ fn every_moment_is_struck_with_its_cause_and_one_that_does_not_come_is_put_off()
         let blind = plots.iter().filter(|plot| plot.strikes.is_empty()).count();
         assert!((15..55).contains(&blind), "{seed}: {blind}");
     }
+}
+
+#[test]
+fn names_that_never_come_again_do_not_use_up_the_search() {
+    let ground = Ground {
+        nodes: 1,
+        has_leader: false,
+        chores: Vec::new(),
+        sees: (true, false),
+    };
+    let mut chooser = Chooser::new(
+        &Search::default(),
+        Coverage::default(),
+        &"kill".parse().unwrap(),
+        ground,
+        1,
+    );
+    for number in 0..15 {
+        let plot = chooser.next();
+        let mut shown = imagine(&plot, number);
+        shown
+            .seen
+            .extend((0..30).map(|i| (format!("create once-{number}-{i}"), 1)));
+        chooser.learn(&plot, shown);
+    }
+    assert!(chooser.run.moments[WAL].tries().struck > 0);
 }
 
 #[test]

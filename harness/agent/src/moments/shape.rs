@@ -12,7 +12,9 @@ pub(crate) fn of_path(path: &str) -> String {
     for piece in path.split_inclusive(|c: char| !c.is_ascii_alphanumeric()) {
         let word = piece.trim_end_matches(|c: char| !c.is_ascii_alphanumeric());
         let stem = word.trim_end_matches(|c: char| c.is_ascii_digit());
-        if !varies(word) {
+        // A short hexadecimal number may have no digit. Few real names look like one.
+        let is_number = !word.is_empty() && word != "db" && is_hex(word);
+        if !is_number && !varies(word) {
             shape.push_str(word);
         } else if stem.len() > 2 && !varies(stem) && !is_hex(stem) {
             shape.push_str(stem);
@@ -91,6 +93,7 @@ mod tests {
             ("snap/tmp4711", "snap/tmp#"),
             ("version-2/log.abc00001", "version-#/log.#"),
             ("groups/S-R3F-xKqPwZab/peers.idx", "groups/S-#/peers.idx"),
+            ("log.bdf", "log.#"),
             ("Data/RaftLog", "Data/RaftLog"),
             ("größe/1", "größe/#"),
             ("", "."),

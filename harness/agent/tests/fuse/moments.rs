@@ -18,17 +18,17 @@ fn ask(space: &Space, verb: &str, mut body: Value) -> String {
 
 /// Starts a writer that replaces the file `a`, and then creates `b`. Returns when a trap holds the writer before its rename.
 fn held_writer(space: &Space) -> std::process::Child {
-    let trap = json!({ "name": "t", "op": "rename", "file": "a.#", "nth": 1, "starting": null, "hold": true });
+    let trap = json!({ "name": "t", "op": "rename", "file": "tmp.#", "nth": 1, "starting": null, "hold": true });
     space.write("a", "old", true);
     ask(space, "tell", json!({ "wish": { "arm": trap } }));
-    let script = r#"cd "$0" && printf new >a.17 && mv a.17 a 2>/dev/null && printf x >b"#;
+    let script = r#"cd "$0" && printf new >tmp.17 && mv tmp.17 a 2>/dev/null && printf x >b"#;
     let writer = space.inside(&["sh", "-c", script, &space.dir()]).spawn();
     let moment = ask(
         space,
         "await-file",
         json!({ "name": "t", "millis": 60_000 }),
     );
-    assert_eq!(moment, "rename a.#");
+    assert_eq!(moment, "rename tmp.#");
     writer.unwrap()
 }
 
@@ -48,14 +48,14 @@ fn a_held_operation_goes_on_fails_once_or_dies_with_its_process() {
     assert!(space.run(&["sh", "-c", "kill -9 $0", &pid]).ok);
     assert!(!writer.wait().unwrap().success());
     release("t");
-    assert_eq!(listed(&space), "a=old a.17=new");
+    assert_eq!(listed(&space), "a=old tmp.17=new");
 
     let mut writer = held_writer(&space);
     ask(&space, "once", json!({ "name": "f", "stall": false }));
     release("t");
     assert!(!writer.wait().unwrap().success());
     space.write("a", "later", false);
-    assert_eq!(listed(&space), "a=later a.17=new");
+    assert_eq!(listed(&space), "a=later tmp.17=new");
     release("f");
 
     std::fs::create_dir(space.path("d")).unwrap();
