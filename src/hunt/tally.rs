@@ -94,7 +94,8 @@ impl Tally {
         }
         self.memory.merge(&outcome.moments);
         self.record.moments.merge(&outcome.moments);
-        if outcome.verdict == Ending::Pass {
+        // A failing run may have waited long for a node.
+        if matches!(outcome.verdict, Ending::Pass | Ending::Unknown) && !outcome.worked.is_zero() {
             let overhead = outcome.took.saturating_sub(outcome.worked);
             self.overhead = match self.overhead.is_zero() {
                 true => overhead,

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::support::{Ended, Shell};
 
-/// A store that shows a stale read within a second, with or without faults.
+/// A store in which one node is enough for a read or a write, so that a partition causes stale reads.
 const BROKEN: &str = "\
 target: { adapter: embedded, mode: quorum, nodes: 3 }
 workload: register
