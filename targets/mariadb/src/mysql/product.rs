@@ -23,6 +23,7 @@ use crate::{
 pub struct Product;
 
 impl kit::Product for Product {
+    const SAFE: &'static str = include_str!("safe.yaml");
     type Options = Options;
     const NAME: &'static str = "mysql";
     const ABOUT: &'static str = "MySQL, alone, with replicas or as a replication group, over SSH; or a running server: --at HOST:PORT";
