@@ -439,7 +439,7 @@ impl Swarm {
                 Kind::Kill | Kind::Pause | Kind::Terminate => fault["at"] = json!(aim),
                 Kind::LoseUnsynced => {
                     fault["at"] = json!(aim);
-                    fault["survive"] = json!(["none", "prefix", "torn"]);
+                    fault["survive"] = json!(["none", "prefix", "torn", "no-names"]);
                 }
                 Kind::Partition if aim == "one" || aim == "leader" => fault["at"] = json!(aim),
                 Kind::Maintenance => {
