@@ -16,7 +16,7 @@ Examples:
     sudo schism hunt etcd --lab 3 --budget 30m
     sudo schism hunt nats --lab 3 --budget 8h --jobs 4 --set target.version=latest
     sudo schism hunt ./mydb.http.yaml --lab 3 --until-fail
-    schism hunt embedded --mode quorum --budget 2m",
+    schism hunt embedded --reads local --workload register --expect linearizable --until-fail",
     mut_arg("what", |arg| arg.value_name("FILE|TARGET").help(
         "What to test: the name of a target, an adapter's file, or a configuration file. Default: ./schism.yaml if it exists, else embedded"
     ).long_help(None)),

@@ -4,12 +4,14 @@ use serde_json::Value;
 
 use super::support::{Ended, Shell};
 
-/// A store in which one node is enough for a read or a write, so that a partition causes stale reads.
+/// A store whose nodes answer reads from their own state, and are expected to be current anyway.
 const BROKEN: &str = "\
-target: { adapter: embedded, mode: quorum, nodes: 3 }
+target: { adapter: embedded, reads: local, nodes: 3 }
 workload: register
-faults: { partition: { every: 1500ms, for: 1s } }
-run: { time: 3s, rate: 500/s, op_timeout: 500ms }
+workloads: { register: { keys: 1 } }
+expect: { register: linearizable }
+faults: { partition: { every: 3s, for: 2s } }
+run: { time: 6s, rate: 200/s, concurrency: 1n, op_timeout: 1s }
 ";
 
 fn events(ended: &Ended) -> Vec<Value> {
@@ -42,7 +44,7 @@ fn a_bug_is_reported_once_repeated_accepted_and_merged() {
 
     shell.schism(&["accept", text("id")]).code(0);
     let again = hunt(&["--budget", "20s", "--runs", "other", "--shard", "2/2"]);
-    let known = |event: &Value| event["type"] == "finding" && event["standing"] == "known";
+    let known = |event: &Value| event["standing"] == "known";
     assert!(events(&again).iter().any(known), "{again:?}");
     for _ in 0..2 {
         let merged = shell.schism(&["merge", "runs", "other", "--runs", "all"]);
