@@ -150,8 +150,9 @@ fn read(path: &Path) -> Result<Record, String> {
 pub(crate) fn find(id: &str, store: &Store, terminal: &Terminal) -> Option<(String, Bug)> {
     let mut records = read_all(store, terminal).into_iter().rev();
     records.find_map(|Record { hunt, .. }| {
-        let bug = hunt.bugs.into_iter().find(|bug| bug.id.as_str() == id)?;
-        Some((hunt.system, bug))
+        // An accepted bug has a second entry if it came with a further anomaly.
+        let named = hunt.bugs.into_iter().filter(|bug| bug.id.as_str() == id);
+        Some((hunt.system, named.min_by_key(|bug| bug.standing)?))
     })
 }
 

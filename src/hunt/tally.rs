@@ -181,11 +181,10 @@ impl Tally {
     }
 
     fn standing(&self, symptom: &Symptom, outcome: &Outcome) -> Standing {
-        // One lost write shows as other anomalies each time, so any of them may be the accepted one.
         let mut standings = symptom.ids().map(|id| self.baseline.standing(id, self.today, None));
         if symptom.caveat.is_some() {
             Standing::Documented
-        } else if standings.any(|it| it.is_known()) || outcome.exit == Exit::Pass.code() {
+        } else if standings.all(|it| it.is_known()) || outcome.exit == Exit::Pass.code() {
             // A run that fails but exits with 0 has found its findings in the baseline.
             Standing::Known
         } else if symptom.finding.code == NO_RECOVERY {
