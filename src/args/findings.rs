@@ -42,7 +42,7 @@ pub(crate) struct ReproArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Repeats the run with fewer and fewer faults: first without those that were not active at the \
-    violation, then with half of them, then with one fewer each time. After that it removes keys and clients. \
+    violation, then with half of them, then with one fewer each time. After that it removes the server's settings, keys and clients. \
     A smaller run is kept if it shows the violation at least half as often as the whole run. At the end \
     it selects the calls that prove the violation.
 

@@ -178,7 +178,9 @@ pub(crate) fn merge(mut new: Vec<Record>, store: &Store, terminal: &Terminal) ->
         others.iter().for_each(|other| sum.add(other));
         let hunt = &mut sum.hunt;
         hunt.clusters.sort_by(|a, b| a.began.total_cmp(&b.began));
-        hunt.shard = Some(format!("merged with {} more", others.len()));
+        if !others.is_empty() {
+            hunt.shard = Some(format!("merged with {} more", others.len()));
+        }
         let page = folder(store, &hunt.id).join("merged.html");
         let map = map(&sum.moments);
         write(&page, &hunt.page(&map))?;
