@@ -9,7 +9,7 @@ use std::{
 };
 
 use history::{Nanos, fault::FaultEvent};
-use nemesis::{Arrangement, Line, Time, Trigger};
+use nemesis::{Arrangement, Cue, Line, Time, Trigger};
 use reports::Report;
 use runner::store::{META, RunDir};
 use serde_yaml::Value;
