@@ -227,9 +227,9 @@ impl Replay {
 
     /// Returns the moments at which the faults of the script strike.
     pub(crate) fn moments(&self) -> Result<Vec<String>, Failure> {
-        let lines = self.script()?.into_iter();
-        let cues = lines.filter_map(|line| line.on.and_then(Trigger::cue));
-        Ok(cues.map(|cue| cue.moment()).collect())
+        let lines = self.script()?;
+        let cues = lines.iter().filter_map(|line| line.on?.cue());
+        Ok(cues.map(Cue::moment).collect())
     }
 
     /// Sets the duration of the run. The run stays long enough for each fault that waits for a moment.
