@@ -4,14 +4,15 @@ use serde_json::Value;
 
 use super::support::{Ended, Shell};
 
-/// A store whose nodes answer reads from their own state, and are expected to be current anyway.
+/// A store whose nodes answer reads from their own state, and are expected to be current anyway. Its followers lag behind
+/// each write, so a busy key shows stale reads without any fault.
 const BROKEN: &str = "\
 target: { adapter: embedded, reads: local, nodes: 3 }
 workload: register
 workloads: { register: { keys: 1 } }
 expect: { register: linearizable }
-faults: { partition: { every: 3s, for: 2s } }
-run: { time: 6s, rate: 200/s, concurrency: 1n, op_timeout: 1s }
+faults: none
+run: { time: 3s, rate: 1000/s, concurrency: 2n }
 ";
 
 fn events(ended: &Ended) -> Vec<Value> {
