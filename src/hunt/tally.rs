@@ -94,7 +94,8 @@ impl Tally {
         }
         self.memory.merge(&outcome.moments);
         self.record.moments.merge(&outcome.moments);
-        if outcome.verdict == Ending::Pass {
+        // A failing run may have waited long for a node.
+        if matches!(outcome.verdict, Ending::Pass | Ending::Unknown) && !outcome.worked.is_zero() {
             let overhead = outcome.took.saturating_sub(outcome.worked);
             self.overhead = match self.overhead.is_zero() {
                 true => overhead,
@@ -180,10 +181,10 @@ impl Tally {
     }
 
     fn standing(&self, symptom: &Symptom, outcome: &Outcome) -> Standing {
-        let accepted = self.baseline.standing(&symptom.id, self.today, None);
+        let mut standings = symptom.ids().map(|id| self.baseline.standing(id, self.today, None));
         if symptom.caveat.is_some() {
             Standing::Documented
-        } else if accepted.is_known() || outcome.exit == Exit::Pass.code() {
+        } else if standings.all(|it| it.is_known()) || outcome.exit == Exit::Pass.code() {
             // A run that fails but exits with 0 has found its findings in the baseline.
             Standing::Known
         } else if symptom.finding.code == NO_RECOVERY {

@@ -4,12 +4,15 @@ use serde_json::Value;
 
 use super::support::{Ended, Shell};
 
-/// A store that shows a stale read within a second, with or without faults.
+/// A store whose nodes answer reads from their own state, and are expected to be current anyway. Its followers lag behind
+/// each write, so a busy key shows stale reads without any fault.
 const BROKEN: &str = "\
-target: { adapter: embedded, mode: quorum, nodes: 3 }
+target: { adapter: embedded, reads: local, nodes: 3 }
 workload: register
-faults: { partition: { every: 1500ms, for: 1s } }
-run: { time: 3s, rate: 500/s, op_timeout: 500ms }
+workloads: { register: { keys: 1 } }
+expect: { register: linearizable }
+faults: none
+run: { time: 3s, rate: 1000/s, concurrency: 2n }
 ";
 
 fn events(ended: &Ended) -> Vec<Value> {
@@ -41,15 +44,27 @@ fn a_bug_is_reported_once_repeated_accepted_and_merged() {
     shell.schism(&["repro", &recipe, "--first", "--tries", "20"]).code(1);
 
     shell.schism(&["accept", text("id")]).code(0);
-    let again = hunt(&["--budget", "20s", "--runs", "other", "--shard", "2/2"]);
-    let known = |event: &Value| event["type"] == "finding" && event["standing"] == "known";
-    assert!(events(&again).iter().any(known), "{again:?}");
+    // A stale read may come with further anomalies, each of which must be accepted once.
+    let flags = ["--budget", "40s", "--until-fail", "--tries", "0"];
+    let mut hunts = 1;
+    while hunts < 8 {
+        hunts += 1;
+        let again = hunt(&[&flags[..], &["--runs", "other", "--shard", "2/2"]].concat());
+        let again = events(&again);
+        if again.iter().any(|event| event["standing"] == "known") {
+            break;
+        }
+        for id in again.iter().filter_map(|event| event["bug"].as_str()) {
+            shell.schism(&["accept", id, "--runs", "other"]).code(0);
+        }
+    }
+    assert!(hunts < 8, "the bug never counted as known");
     for _ in 0..2 {
         let merged = shell.schism(&["merge", "runs", "other", "--runs", "all"]);
         merged.code(0).says(text("id")).says("merged.html");
     }
-    let hunts = std::fs::read_dir(shell.path().join("all/hunts")).expect("a folder");
-    assert_eq!(hunts.count(), 2);
+    let merged = std::fs::read_dir(shell.path().join("all/hunts")).expect("a folder");
+    assert_eq!(merged.count(), hunts);
 }
 
 #[test]
