@@ -397,7 +397,9 @@ fn lines_then(lines: &[Line], seen: Option<(Nanos, Nanos)>) -> Vec<Line> {
     let nanos = |time: Duration| Nanos(time.as_nanos() as u64);
     let then = lines.iter().filter(|line| {
         let at = line.at.unwrap_or_default().0;
-        let healed = line.lasting.map(|lasting| nanos(at + lasting.max));
+        let wait = line.on.and_then(|on| on.cue()?.within());
+        let began = at + wait.unwrap_or_default().0;
+        let healed = line.lasting.map(|lasting| nanos(began + lasting.max));
         nanos(at) <= until && healed.is_none_or(|healed| healed >= from)
     });
     then.cloned().collect()
