@@ -192,7 +192,9 @@ impl Tally {
     }
 
     fn standing(&self, symptom: &Symptom, outcome: &Outcome) -> Standing {
-        let mut standings = symptom.ids().map(|id| self.baseline.standing(id, self.today, None));
+        let mut standings = symptom
+            .ids()
+            .map(|id| self.baseline.standing(id, self.today, None));
         if symptom.caveat.is_some() {
             Standing::Documented
         } else if standings.all(|it| it.is_known()) || outcome.exit == Exit::Pass.code() {

@@ -44,7 +44,6 @@ impl kit::Product for Product {
         ),
     ];
 
-
     const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
     const ATTACHES: bool = true;
     const ATTACHING: Attaching = attached::ATTACHING;
