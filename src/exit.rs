@@ -153,7 +153,7 @@ impl Failure {
     pub(crate) fn usage(message: impl Into<String>) -> Self {
         Self {
             exit: Exit::Usage,
-            message: crate::config::passwords::hidden(&message.into()),
+            message: crate::passwords::hidden(&message.into()),
         }
     }
     /// Creates an error for something that broke outside of schism.

@@ -12,6 +12,7 @@ mod health;
 mod hunt;
 mod jepsen;
 mod output;
+mod passwords;
 mod process;
 mod registry;
 mod repeat;

@@ -40,7 +40,7 @@ pub(crate) use self::{
     },
     test::TestArgs,
 };
-use crate::{config::passwords, exit};
+use crate::{exit, passwords};
 
 /// Returns the words of the command line, without the passwords of URLs. Bytes that are not UTF-8 become a replacement character.
 pub(crate) fn words() -> impl Iterator<Item = String> {

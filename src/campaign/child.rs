@@ -39,6 +39,7 @@ pub(crate) fn command(
     command.args(terminal.as_flags()).arg("case");
     command.arg(suite).arg(number.to_string());
     command.args(["--parent", &std::process::id().to_string()]);
+    command.envs(crate::passwords::variables());
     Ok(command)
 }
 

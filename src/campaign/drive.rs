@@ -156,7 +156,6 @@ impl Drive<'_> {
         command.args(self.manner.strict_baseline.then_some("--strict-baseline"));
         command.args(["--on-unknown", self.manner.on_unknown.word()]);
         command
-            .envs(crate::config::passwords::variables())
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .process_group(0);

@@ -14,8 +14,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     cluster::{known_hosts::KnownHosts, ssh_config::Host},
-    config::{ClusterConfig, LoginConfig, Secret, SshConfig, nodes::NodeSpec, passwords},
+    config::{ClusterConfig, LoginConfig, Secret, SshConfig, nodes::NodeSpec},
     exit::Failure,
+    passwords,
 };
 
 /// How to reach all nodes of a cluster.

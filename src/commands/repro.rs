@@ -6,11 +6,8 @@ use crate::{
     args::ReproArgs,
     exit::{Exit, Failure},
     output::terminal::Terminal,
-    repeat::{
-        rate::Rate,
-        replay::{Interrupts, Replay, Tried},
-    },
-    results::{bug, rejudge},
+    repeat::replay::{Interrupts, Replay, Tried},
+    results::{bug, rate::Rate, rejudge},
 };
 
 /// Repeats the run.

@@ -10,11 +10,10 @@ use crate::{
     exit::{Exit, Failure},
     output::terminal::Terminal,
     repeat::{
-        rate::Rate,
         replay::{Interrupts, Replay, Tried, lines_text},
         shrink::{Best, Search, Stop, faults, size, sizes},
     },
-    results::{baseline, index, rejudge},
+    results::{baseline, index, rate::Rate, rejudge},
 };
 
 /// Runs the search.

@@ -12,11 +12,11 @@ use serde_yaml::{Mapping, Value};
 use super::{
     Config, NodeSource, WorkloadName,
     complaint::{explain, said},
-    old_options, passwords, suited,
+    old_options, suited,
     target::target_of,
     url,
 };
-use crate::{args::RunArgs, exit::Failure, registry, subject};
+use crate::{args::RunArgs, exit::Failure, passwords, registry, subject};
 
 /// The built-in defaults.
 pub(crate) const DEFAULTS: &str = include_str!("defaults.yaml");

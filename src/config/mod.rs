@@ -18,7 +18,6 @@ pub(crate) mod nodes;
 mod old_options;
 mod oracles;
 mod overlays;
-pub(crate) mod passwords;
 mod sources;
 mod suited;
 mod target;

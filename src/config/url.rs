@@ -8,7 +8,8 @@ use percent_encoding::percent_decode_str;
 use serde::{Deserialize, de};
 use serde_yaml::Value;
 
-use super::{Secret, passwords};
+use super::Secret;
+use crate::passwords;
 
 /// The end of an error message that does not quote the address.
 pub(super) const NOT_SHOWN: &str = "(it is not shown, because it may contain a password)";
@@ -138,8 +139,8 @@ impl Url {
         self.user = Some(decoded(user)).filter(|user| !user.is_empty());
         self.shown.push_str(&login[..login.len() - password.len()]);
         if !password.is_empty() {
-            let (secret, shown) = passwords::take(password);
-            self.password = Some(secret);
+            let shown = passwords::take(password);
+            self.password = secret(&shown);
             self.shown.push_str(&shown);
         }
         self.shown.push('@');
@@ -156,10 +157,9 @@ impl Url {
             };
             let mut value = value.to_owned();
             if passwords::is_secret(&decoded(name)) {
-                let secret;
-                (secret, value) = passwords::take(&value);
+                value = passwords::take(&value);
                 if name.eq_ignore_ascii_case("password") {
-                    self.password = Some(secret);
+                    self.password = secret(&value);
                 }
             }
             self.shown.push_str(&format!("{mark}{name}={value}"));
@@ -201,6 +201,14 @@ impl<'de> Deserialize<'de> for Urls {
             }
         }
         from.deserialize_any(Visitor)
+    }
+}
+
+/// Returns the secret that a reference of [`passwords::take`] names.
+fn secret(reference: &str) -> Option<Secret> {
+    match reference.strip_prefix('$') {
+        Some(name) if name.starts_with(passwords::VARIABLE) => Some(Secret::Env(name.to_owned())),
+        _ => reference.parse().ok(),
     }
 }
 

@@ -243,7 +243,7 @@ impl<'a> Drive<'a> {
         self.state().own_bug |= outcome.exit == Exit::Bug.code();
         // Faults may be left on nodes that outlive the run.
         match &outcome.dir {
-            Some(dir) if outcome.is_broken() && !self.disposable => {
+            Some(dir) if !self.disposable && (outcome.is_broken() || outcome.left_faults()) => {
                 Err(Failure::infrastructure(format!(
                     "run {} broke, and may have left faults on the nodes; undo them with `schism heal`: {}",
                     dir.id(),

@@ -16,12 +16,11 @@ use crate::{
     exit::Failure,
     output::terminal::Terminal,
     repeat::{
-        rate::Rate,
         recipe::recipe,
         replay::{Replay, Tried},
         shrink::{Search, Stop, discard},
     },
-    results::bug,
+    results::{bug, rate::Rate},
 };
 
 /// The greatest number of moments in a script that are all taken for causes of its bug.

@@ -74,14 +74,21 @@ impl Outcome {
             moments: Coverage::default(),
             symptoms: Vec::new(),
         };
+        // A violation must not pass for a run that merely broke.
+        let without_verdict = |outcome: Self| match outcome.exit == Exit::Fail.code() {
+            true => Err(Failure::infrastructure(
+                "a run found a violation, but its verdict cannot be read",
+            )),
+            false => Ok(outcome),
+        };
         let Some(dir) = outcome.dir.clone() else {
-            return Ok(outcome);
+            return without_verdict(outcome);
         };
         outcome.moments = Coverage::read(&dir.path().join(Coverage::FILE)).unwrap_or_default();
         let file = std::fs::read(dir.path().join(VERDICT)).unwrap_or_default();
         // The file of a run that broke has another form.
         let Ok(verdict) = serde_json::from_slice::<VerdictFile>(&file) else {
-            return Ok(outcome);
+            return without_verdict(outcome);
         };
         let record = Record::read(dir.path())?;
         let mut endings = Ending::ALL.into_iter();
@@ -105,6 +112,18 @@ impl Outcome {
     pub(super) fn is_broken(&self) -> bool {
         let error = self.verdict == Ending::Error && !self.is_interrupted();
         error || self.exit == Exit::Infrastructure.code()
+    }
+
+    /// Returns true if the run's ledger has faults that were not undone. A run with a violation does not show that in its exit code.
+    pub(super) fn left_faults(&self) -> bool {
+        let ledger = self
+            .dir
+            .as_ref()
+            .map(|dir| dir.path().join(crate::runs::record::LEDGER));
+        let ledger = ledger
+            .filter(|path| path.exists())
+            .map(|path| nemesis::Ledger::open(&path));
+        ledger.is_some_and(|ledger| !ledger.is_ok_and(|ledger| ledger.outstanding().is_empty()))
     }
 
     /// Returns true if the run was stopped.

@@ -16,11 +16,15 @@ use runner::store::RunDir;
 
 use super::{
     delta_debugging::smallest,
-    rate::Rate,
     replay::{Replay, Tried},
 };
 use crate::{
-    config::Config, exit::Failure, output::terminal::Terminal, registry, results::index, subject,
+    config::Config,
+    exit::Failure,
+    output::terminal::Terminal,
+    registry,
+    results::{index, rate::Rate},
+    subject,
 };
 
 /// How long a run continues after its last fault is healed.

@@ -9,13 +9,12 @@ use runner::store::RunDir;
 use serde::{Deserialize, Serialize};
 use serde_yaml::Value;
 
-use super::{fault_words, rejudge};
+use super::{fault_words, rate::Rate, rejudge};
 use crate::{
     config::{Config, Layers, NodeSource},
     exit::Failure,
     output::terminal::Terminal,
     registry::{self, TargetKind},
-    repeat::rate::Rate,
     runs::record::{FAULTS, fault_events},
     subject,
 };

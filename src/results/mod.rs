@@ -7,4 +7,5 @@ pub(crate) mod ci;
 mod fault_words;
 pub(crate) mod index;
 pub(crate) mod pages;
+pub(crate) mod rate;
 pub(crate) mod rejudge;

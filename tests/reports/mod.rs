@@ -94,10 +94,16 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
 /// bytes as before.
 fn the_pages_are_made_again(shell: &Shell) {
     let run = shell.path().join("runs/latest");
-    let pages = ["report.html", "summary.md", "junit.xml", "bug.md"].map(|name| run.join(name));
-    let before = pages
-        .each_ref()
-        .map(|page| std::fs::read(page).expect("written"));
+    let bug = (verdict(shell)["verdict"] == "fail").then_some("bug.md");
+    let pages = ["report.html", "summary.md", "junit.xml"]
+        .into_iter()
+        .chain(bug);
+    let pages = Vec::from_iter(pages.map(|name| run.join(name)));
+    let before = Vec::from_iter(
+        pages
+            .iter()
+            .map(|page| std::fs::read(page).expect("written")),
+    );
     for page in &pages {
         std::fs::remove_file(page).expect("the page exists");
     }

@@ -113,6 +113,7 @@ impl Fault for Membership {
             let script = |script: &str, lines: &[String]| {
                 Command::script(script, [std::slice::from_ref(&mark), lines].concat()).root()
             };
+            let removal = remove.deadline;
             let [remove, add, join] = [line(&remove)?, line(&add)?, line(&join)?];
             let (during, after) = (
                 Expect::Lacks(node.name.clone()),
@@ -126,7 +127,7 @@ impl Fault for Membership {
             ));
             Ok(Action {
                 node: node.name.clone(),
-                apply: script(APPLY, std::slice::from_ref(&remove)),
+                apply: script(APPLY, std::slice::from_ref(&remove)).deadline(removal),
                 undo: script(UNDO, &[remove, add, join])
                     .idempotent()
                     .deadline(REJOIN),

@@ -94,9 +94,12 @@ reconfigure() {
 
 oldest_snapshot() { find "$home/data" -name 'snapshot.*' -printf '%T@ %f\n' | sort -n | head -n 1; }
 # The server does not sync its snapshots, and those that remain are now the only copy of the older changes.
+sync_snapshots() { sync "$home"/data/version-2/snapshot.* "$home/data/version-2"; }
 purge() {
-  tool org.apache.zookeeper.server.PurgeTxnLog "$home/data" "$home/data" -n 3 >/dev/null &&
-    sync "$home"/data/version-2/snapshot.* "$home/data/version-2"
+  sync_snapshots || return
+  tool org.apache.zookeeper.server.PurgeTxnLog "$home/data" "$home/data" -n 3 >/dev/null
+  purged=$?
+  sync_snapshots && return $purged
 }
 
 "$task" "$@"

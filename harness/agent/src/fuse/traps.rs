@@ -227,6 +227,18 @@ impl Inner {
             armed.sprung.take_if(|(_, held)| *held == ticket);
         }
     }
+
+    /// Removes the trap that holds this operation. Nobody has come for it, so it must not stop the disk again.
+    fn give_up(&mut self, ticket: u64) {
+        let holds = |armed: &Armed| {
+            armed.trap.hold
+                && armed
+                    .sprung
+                    .as_ref()
+                    .is_some_and(|(_, held)| *held == ticket)
+        };
+        self.armed.retain(|armed| !holds(armed));
+    }
 }
 
 impl Traps {
@@ -305,7 +317,7 @@ impl Traps {
         while inner.holding().is_some() {
             inner = self.rest(inner, thread, ticket)?;
             if began.elapsed() >= HOLD {
-                inner.let_go(ticket);
+                inner.give_up(ticket);
             }
         }
         let mine = |once: &&mut Once| once.hit.is_none() && once.ticket.is_none_or(|t| t == ticket);

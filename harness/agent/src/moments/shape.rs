@@ -9,8 +9,8 @@ const CALENDAR: &str =
 /// Returns the shape of a path: `snap/#.tmp` for `snap/0002-00af.tmp`.
 pub(crate) fn of_path(path: &str) -> String {
     let mut shape = String::new();
-    for piece in path.split_inclusive(|c: char| !c.is_ascii_alphanumeric()) {
-        let word = piece.trim_end_matches(|c: char| !c.is_ascii_alphanumeric());
+    for piece in path.split_inclusive(|c: char| !c.is_alphanumeric()) {
+        let word = piece.trim_end_matches(|c: char| !c.is_alphanumeric());
         let stem = word.trim_end_matches(|c: char| c.is_ascii_digit());
         // A short hexadecimal number may have no digit. Few real names look like one.
         let is_number = !word.is_empty() && word != "db" && is_hex(word);

@@ -54,6 +54,13 @@ end,
 /// Takes all replicas away from the subject.
 pub(super) const SHRINK: &str = "Shrink().";
 
+/// Like [`SHRINK`], but only if two other replicas remain, and for one subject at a time.
+pub(super) const SHRINK_SPARE: &str = r#"
+global:trans({schism_shrink, self()}, fun () ->
+  case [Q || Q <- Copied(), length(Holders(Q)) < 3] of [] -> Shrink(); _ -> too_few_replicas end
+end).
+"#;
+
 /// Gives the subject a replica of each queue and stream, once it serves in a cluster. It runs on the subject.
 pub(super) const GROW: &str = r#"
 case rabbit:is_running() andalso length(Members()) > 1 of true -> Grow(); false -> not_in_a_cluster end.

@@ -85,7 +85,7 @@ impl Administration for Rabbitmq {
             look: self.look(node, look),
         };
         let replace = self.is_replicated().then(|| {
-            let steps = [erlang::SHRINK, erlang::GROW, erlang::KEEP_GROWING];
+            let steps = [erlang::SHRINK_SPARE, erlang::GROW, erlang::KEEP_GROWING];
             let [shrink, grow, later] = steps.map(|step| self.about(node, step));
             Chore {
                 name: "replace-replicas".to_owned(),

@@ -8,8 +8,6 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use percent_encoding::percent_decode_str;
 
-use super::Secret;
-
 /// The variable for the first password. Further ones get the suffixes `_2`, `_3` and so on.
 pub(crate) const VARIABLE: &str = "SCHISM_PASSWORD";
 
@@ -37,18 +35,22 @@ pub(crate) fn variables() -> Vec<(String, String)> {
     taken().passwords.clone()
 }
 
-/// Returns the secret that a URL refers to in place of a password.
-fn reference(written: &str) -> Option<Secret> {
-    match written.strip_prefix('$') {
-        Some(name) if name.starts_with(VARIABLE) => Some(Secret::Env(name.to_owned())),
-        _ => written.parse().ok(),
-    }
+/// Returns true if a URL names a variable or a file in place of a password.
+fn is_reference(written: &str) -> bool {
+    let inner = written
+        .strip_prefix("${")
+        .and_then(|rest| rest.strip_suffix('}'));
+    let names_a_source = matches!(inner.and_then(|inner| inner.split_once(':')), Some(("env" | "file", name)) if !name.is_empty());
+    names_a_source
+        || written
+            .strip_prefix('$')
+            .is_some_and(|name| name.starts_with(VARIABLE))
 }
 
-/// Remembers a password as a URL has it. Returns the reference to it, and the text that replaces it in the URL.
-pub(super) fn take(written: &str) -> (Secret, String) {
-    if let Some(secret) = reference(written) {
-        return (secret, written.to_owned());
+/// Remembers a password as a URL has it. Returns the reference that replaces it in the URL.
+pub(crate) fn take(written: &str) -> String {
+    if is_reference(written) {
+        return written.to_owned();
     }
     let password = percent_decode_str(written).decode_utf8_lossy();
     let passwords = &mut taken().passwords;
@@ -64,11 +66,11 @@ pub(super) fn take(written: &str) -> (Secret, String) {
             _ => name = format!("{VARIABLE}_{next}"),
         }
     }
-    (Secret::Env(name.clone()), format!("${name}"))
+    format!("${name}")
 }
 
 /// Remembers how a URL may be shown.
-pub(super) fn show_as(written: &str, shown: &str) {
+pub(crate) fn show_as(written: &str, shown: &str) {
     let pair = (written.to_owned(), shown.to_owned());
     let urls = &mut taken().urls;
     if written != shown && !urls.contains(&pair) {
@@ -79,17 +81,17 @@ pub(super) fn show_as(written: &str, shown: &str) {
 }
 
 /// Splits the part of a URL before its `@` into the user and the password.
-pub(super) fn split<'a>(scheme: &str, login: &'a str) -> (&'a str, &'a str) {
+pub(crate) fn split<'a>(scheme: &str, login: &'a str) -> (&'a str, &'a str) {
     let is_secret = WITHOUT_USER.iter().any(|s| s.eq_ignore_ascii_case(scheme));
     match login.split_once(':') {
-        Some(both) if reference(login).is_none() => both,
+        Some(both) if !is_reference(login) => both,
         _ if is_secret => ("", login),
         _ => (login, ""),
     }
 }
 
 /// Returns true if a parameter of a URL with this name holds a secret.
-pub(super) fn is_secret(parameter: &str) -> bool {
+pub(crate) fn is_secret(parameter: &str) -> bool {
     let name = parameter.to_ascii_lowercase();
     let words = ["pass", "pwd", "secret", "token"];
     words.iter().any(|word| name.contains(word))
@@ -107,9 +109,8 @@ pub(crate) fn hidden(text: &str) -> String {
 }
 
 fn masked(word: &str) -> String {
-    let is_plain = |secret: &str| {
-        !secret.is_empty() && !secret.starts_with("${") && reference(secret).is_none()
-    };
+    let is_plain =
+        |secret: &str| !secret.is_empty() && !secret.starts_with("${") && !is_reference(secret);
     let mut parts = word.split("://");
     let mut shown = parts.next().unwrap_or_default().to_owned();
     for mut rest in parts {
