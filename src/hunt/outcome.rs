@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use checkers::{
     Finding,
+    caveat::STALENESS,
     health::{CODES, CRASHED, NO_RECOVERY, NO_RESTART},
 };
 use history::fault::FaultSpan;
@@ -167,6 +168,8 @@ fn symptoms(
         // A process that ends for one reason may or may not do so again at its next start.
         let oracle = match found.code.as_str() {
             NO_RESTART => CRASHED,
+            // Which of these an old value shows first depends on the calls around it.
+            code if STALENESS.contains(&code) => STALENESS[0],
             code => code,
         };
         let documented = caveat.map(|_| "documented");

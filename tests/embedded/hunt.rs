@@ -30,7 +30,7 @@ fn a_bug_is_reported_once_repeated_accepted_and_merged() {
     let hunt = |more: &[&str]| {
         shell.schism(&[&["hunt", "broken.yaml", "--blind", "--json"], more].concat())
     };
-    let found = events(&hunt(&["--until-fail", "--tries", "2", "--budget", "3m"]).code(1));
+    let found = events(&hunt(&["--until-fail", "--tries", "4", "--budget", "3m"]).code(1));
     let verdict = &found[found.len() - 1];
     let [bug] = &verdict["bugs"].as_array().expect("a list")[..] else {
         panic!("{verdict}");

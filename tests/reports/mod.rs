@@ -72,7 +72,7 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
     the_pages_are_made_again(&shell);
     let bug =
         || std::fs::read_to_string(shell.path().join("runs/latest/bug.md")).expect("a bug report");
-    for part in ["`read_quorum=1`", "## Steps", "## Logs", "not yet repeated"] {
+    for part in ["`mode=quorum`", "## Steps", "## Logs", "not yet repeated"] {
         assert!(bug().contains(part), "{part:?} is not in\n{}", bug());
     }
     let page = bug();

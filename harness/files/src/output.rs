@@ -30,8 +30,9 @@ pub fn write(path: &Path, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -
         Err(e) => return Err(e),
     };
     // A path in `/dev` or `/proc` may lead to a file that a shell has opened for this process, as `/dev/stdout` does. Append to
-    // that file, to keep what it already contains.
-    let handed = path.starts_with("/dev") || path.starts_with("/proc");
+    // that file, to keep what it already contains. `/dev/shm` holds ordinary files.
+    let handed =
+        path.starts_with("/dev") && !path.starts_with("/dev/shm") || path.starts_with("/proc");
     // Open the file even if it is replaced below, to check that the user may write to it.
     let file = OpenOptions::new().write(true).append(handed).open(path)?;
     if !there.is_file() || handed {
@@ -190,5 +191,16 @@ mod tests {
         assert_eq!(broken.unwrap_err().to_string(), "no more");
         assert_eq!(fs::read_to_string(&path).unwrap(), "old");
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_file_in_shared_memory_is_replaced_like_any_other() {
+        let folder = tempfile::tempdir_in("/dev/shm").unwrap();
+        let path = folder.path().join("file");
+        for text in ["old", "new"] {
+            write(&path, |out| out.write_all(text.as_bytes())).unwrap();
+        }
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), "new");
     }
 }
