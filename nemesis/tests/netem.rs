@@ -13,16 +13,20 @@ use support::{
 
 use crate::support;
 
-/// Replaces netem with a token bucket filter in the `tc` commands, so that the test also works on kernels without netem. The
-/// bucket is smaller than any packet, so the filter drops every packet that it gets. These losses show which packets netem would
-/// get. Everything else uses the kernel's real traffic control.
-#[test]
-#[ignore = "needs root, nft, iptables, tc and ping"]
-fn netem_affects_only_packets_to_the_chosen_peers_and_undo_restores_the_qdiscs() {
-    let world = World::new(4, four);
-    let bin = tempfile::tempdir().unwrap();
-    let tc = bin.path().join("tc");
-    let shim = r#"#!/bin/sh
+mod nightly {
+
+    use super::*;
+
+    /// Replaces netem with a token bucket filter in the `tc` commands, so that the test also works on kernels without netem. The
+    /// bucket is smaller than any packet, so the filter drops every packet that it gets. These losses show which packets netem would
+    /// get. Everything else uses the kernel's real traffic control.
+    #[test]
+    #[ignore = "needs root, nft, iptables, tc and ping"]
+    fn netem_affects_only_packets_to_the_chosen_peers_and_undo_restores_the_qdiscs() {
+        let world = World::new(4, four);
+        let bin = tempfile::tempdir().unwrap();
+        let tc = bin.path().join("tc");
+        let shim = r#"#!/bin/sh
 n=$#
 while [ $n -gt 0 ]; do
     word=$1; shift; n=$((n - 1))
@@ -30,77 +34,78 @@ while [ $n -gt 0 ]; do
 done
 exec /usr/sbin/tc "$@"
 "#;
-    std::fs::write(&tc, shim).unwrap();
-    let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
-    std::fs::set_permissions(&tc, mode).unwrap();
-    let with_shim = |command: &Command| {
-        let mut command = command.clone();
-        let path = format!(
-            "PATH={}:/usr/sbin:/usr/bin:/sbin:/bin",
-            bin.path().display()
-        );
-        command.argv.splice(0..0, ["env".to_owned(), path]);
-        command
-    };
-    let capabilities = shaping(4, Means::Netem);
-    let nodes: Vec<_> = (1..=4).map(|i| world.node(i)).collect();
-    let spec: FaultSpec = "packets@n1".parse::<TrackSpec>().unwrap().fault;
-    let plan = |fault: u32| planned(&spec, &nodes, &capabilities, fault, 1);
-    let action = plan(3)
-        .actions
-        .into_iter()
-        .find(|a| a.node == "n2")
-        .unwrap();
-    let lost = |to: String| {
-        let ping = Command::new(["ping", "-n", "-c2", "-i0.02", "-W1", &to]);
-        !world.exec(2, &ping).success()
-    };
-    let qdiscs = || world.run(2, &Command::new(["tc", "qdisc", "show", "dev", "eth0"]));
-    let Ask::On { command: state, .. } = &action.probe.ask else {
-        panic!("the probe must be a command on a node");
-    };
-    for own in [None, Some("handle 7: pfifo limit 77")] {
-        if let Some(own) = own {
-            world.spaces[1].run(&format!("tc qdisc add dev eth0 root {own}"));
-        }
-        eventually("the bridge forwards", || !lost(four(1)) && !lost(six(1)));
-        let before = qdiscs();
-        for _ in 0..2 {
-            world.run(2, &with_shim(&action.apply));
-            assert!(lost(four(1)) && lost(six(1)), "{}", qdiscs());
-            assert!(!lost(four(3)) && !lost(six(3)), "{}", qdiscs());
-            assert_eq!(world.run(2, state), "in force");
-        }
-        let second = plan(4)
+        std::fs::write(&tc, shim).unwrap();
+        let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
+        std::fs::set_permissions(&tc, mode).unwrap();
+        let with_shim = |command: &Command| {
+            let mut command = command.clone();
+            let path = format!(
+                "PATH={}:/usr/sbin:/usr/bin:/sbin:/bin",
+                bin.path().display()
+            );
+            command.argv.splice(0..0, ["env".to_owned(), path]);
+            command
+        };
+        let capabilities = shaping(4, Means::Netem);
+        let nodes: Vec<_> = (1..=4).map(|i| world.node(i)).collect();
+        let spec: FaultSpec = "packets@n1".parse::<TrackSpec>().unwrap().fault;
+        let plan = |fault: u32| planned(&spec, &nodes, &capabilities, fault, 1);
+        let action = plan(3)
             .actions
             .into_iter()
             .find(|a| a.node == "n2")
             .unwrap();
-        let refused = world.exec(2, &with_shim(&second.apply));
+        let lost = |to: String| {
+            let ping = Command::new(["ping", "-n", "-c2", "-i0.02", "-W1", &to]);
+            !world.exec(2, &ping).success()
+        };
+        let qdiscs = || world.run(2, &Command::new(["tc", "qdisc", "show", "dev", "eth0"]));
+        let Ask::On { command: state, .. } = &action.probe.ask else {
+            panic!("the probe must be a command on a node");
+        };
+        for own in [None, Some("handle 7: pfifo limit 77")] {
+            if let Some(own) = own {
+                world.spaces[1].run(&format!("tc qdisc add dev eth0 root {own}"));
+            }
+            eventually("the bridge forwards", || !lost(four(1)) && !lost(six(1)));
+            let before = qdiscs();
+            for _ in 0..2 {
+                world.run(2, &with_shim(&action.apply));
+                assert!(lost(four(1)) && lost(six(1)), "{}", qdiscs());
+                assert!(!lost(four(3)) && !lost(six(3)), "{}", qdiscs());
+                assert_eq!(world.run(2, state), "in force");
+            }
+            let second = plan(4)
+                .actions
+                .into_iter()
+                .find(|a| a.node == "n2")
+                .unwrap();
+            let refused = world.exec(2, &with_shim(&second.apply));
+            assert!(
+                refused.complaint().contains("under another packet fault"),
+                "{refused:?}"
+            );
+            world.run(2, &second.undo);
+            assert!(lost(four(1)), "undoing fault 4 must not remove fault 3");
+            for _ in 0..2 {
+                world.run(2, &action.undo);
+                assert_eq!(qdiscs(), before, "{own:?}");
+                assert_eq!(world.run(2, state), "gone");
+            }
+            assert!(!lost(four(1)) && !lost(six(1)));
+            if own.is_some() {
+                world.spaces[1].run("tc qdisc del dev eth0 root");
+            }
+        }
+        // The fault refuses a device whose qdisc has classes, because undoing the fault could not restore the classes.
+        world.spaces[1].run("tc qdisc add dev eth0 root handle 9: htb");
+        world.spaces[1].run("tc class add dev eth0 parent 9: classid 9:1 htb rate 1gbit");
+        let before = qdiscs();
+        let refused = world.exec(2, &with_shim(&action.apply));
         assert!(
-            refused.complaint().contains("under another packet fault"),
+            refused.complaint().contains("could not be restored"),
             "{refused:?}"
         );
-        world.run(2, &second.undo);
-        assert!(lost(four(1)), "undoing fault 4 must not remove fault 3");
-        for _ in 0..2 {
-            world.run(2, &action.undo);
-            assert_eq!(qdiscs(), before, "{own:?}");
-            assert_eq!(world.run(2, state), "gone");
-        }
-        assert!(!lost(four(1)) && !lost(six(1)));
-        if own.is_some() {
-            world.spaces[1].run("tc qdisc del dev eth0 root");
-        }
+        assert_eq!(qdiscs(), before);
     }
-    // The fault refuses a device whose qdisc has classes, because undoing the fault could not restore the classes.
-    world.spaces[1].run("tc qdisc add dev eth0 root handle 9: htb");
-    world.spaces[1].run("tc class add dev eth0 parent 9: classid 9:1 htb rate 1gbit");
-    let before = qdiscs();
-    let refused = world.exec(2, &with_shim(&action.apply));
-    assert!(
-        refused.complaint().contains("could not be restored"),
-        "{refused:?}"
-    );
-    assert_eq!(qdiscs(), before);
 }

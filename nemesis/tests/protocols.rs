@@ -106,30 +106,6 @@ const CUTS: [(&str, &str, &str); 5] = [
     ),
 ];
 
-#[test]
-#[ignore = "needs root, nft, iptables, ping and python3"]
-fn nftables_cut_one_protocol_of_ipv4() {
-    cuts_are_of_their_protocol(Filter::Nftables, four);
-}
-
-#[test]
-#[ignore = "needs root, nft, iptables, ping and python3"]
-fn nftables_cut_one_protocol_of_ipv6() {
-    cuts_are_of_their_protocol(Filter::Nftables, six);
-}
-
-#[test]
-#[ignore = "needs root, nft, iptables, ping and python3"]
-fn iptables_cut_one_protocol_of_ipv4() {
-    cuts_are_of_their_protocol(Filter::Iptables, four);
-}
-
-#[test]
-#[ignore = "needs root, nft, iptables, ping and python3"]
-fn iptables_cut_one_protocol_of_ipv6() {
-    cuts_are_of_their_protocol(Filter::Iptables, six);
-}
-
 fn cuts_are_of_their_protocol(filter: Filter, address: fn(usize) -> String) {
     let world = World::new(3, address);
     let _echoes: Vec<Echo> = (1..=3)
@@ -202,4 +178,33 @@ fn cuts_are_of_their_protocol(filter: Filter, address: fn(usize) -> String) {
         }
     }
     assert!(injector.heal_all(Duration::from_secs(10)).is_empty());
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, nft, iptables, ping and python3"]
+    fn nftables_cut_one_protocol_of_ipv4() {
+        cuts_are_of_their_protocol(Filter::Nftables, four);
+    }
+
+    #[test]
+    #[ignore = "needs root, nft, iptables, ping and python3"]
+    fn nftables_cut_one_protocol_of_ipv6() {
+        cuts_are_of_their_protocol(Filter::Nftables, six);
+    }
+
+    #[test]
+    #[ignore = "needs root, nft, iptables, ping and python3"]
+    fn iptables_cut_one_protocol_of_ipv4() {
+        cuts_are_of_their_protocol(Filter::Iptables, four);
+    }
+
+    #[test]
+    #[ignore = "needs root, nft, iptables, ping and python3"]
+    fn iptables_cut_one_protocol_of_ipv6() {
+        cuts_are_of_their_protocol(Filter::Iptables, six);
+    }
 }

@@ -1,12 +1,13 @@
 //! Tests what schism stores and reports across several runs: the index of all runs, the baseline (the list of accepted findings),
-//! and the exit codes when runs have different results. The runs are short and use the embedded store. They need no root.
-
-use std::collections::BTreeMap;
+//! and the exit codes when runs have different results. Most runs are recorded ones.
 
 use serde_json::Value;
-use support::{NOTHING, STALE, Shell};
+use support::{
+    NOTHING, Shell,
+    recorded::{NO_FAULT, STALE_READS},
+};
 
-use crate::{support, support::schemas};
+use crate::support;
 
 fn index(shell: &Shell) -> Vec<Value> {
     let text = std::fs::read_to_string(shell.path().join("runs/index.jsonl")).expect("an index");
@@ -15,19 +16,18 @@ fn index(shell: &Shell) -> Vec<Value> {
 }
 
 #[test]
-#[ignore = "long"]
 fn an_accepted_finding_is_known_until_it_expires_and_hides_no_other_result() {
     let shell = Shell::new();
-    shell
-        .schism(&[&STALE[..], &["--time", "4s"]].concat())
-        .code(1)
-        .says("FAIL");
+    shell.add(&STALE_READS);
     let lines = index(&shell);
     let [line] = &lines[..] else {
         panic!("{lines:?}")
     };
     assert_eq!(line["verdict"], "fail");
-    assert_eq!(line["verified"], serde_json::json!(["partition"]));
+    assert_eq!(
+        line["verified"],
+        serde_json::json!(["clock", "kill", "partition"])
+    );
     let print = line["findings"][0]["fingerprint"]
         .as_str()
         .expect("a fingerprint")
@@ -35,8 +35,6 @@ fn an_accepted_finding_is_known_until_it_expires_and_hides_no_other_result() {
     let page = || std::fs::read_to_string(shell.path().join("runs/index.html")).expect("a page");
     assert!(page().contains(&print), "{}", page());
     let stale = line["id"].as_str().expect("an id").to_owned();
-
-    conforms(&shell);
 
     // The index can be rebuilt from the runs. The new file has the same bytes as the old one.
     let before = std::fs::read_to_string(shell.path().join("runs/index.jsonl")).expect("there");
@@ -87,8 +85,7 @@ fn an_accepted_finding_is_known_until_it_expires_and_hides_no_other_result() {
 
     // Check several files and runs with different results in one command. The table has the exit code for each combination. The
     // run `stale` has only known findings, so it does not count as a violation.
-    shell.schism(&NOTHING).code(3);
-    conforms(&shell);
+    shell.add(&NO_FAULT);
     shell.write("good.jsonl", &history("2"));
     shell.write("bad.jsonl", &history("1"));
     shell.write("torn.jsonl", "nonsense\n");
@@ -186,41 +183,6 @@ fn history(read: &str) -> String {
     lines
 }
 
-/// Checks that all machine-readable output of the last run and of the index conforms to the schemas.
-fn conforms(shell: &Shell) {
-    let names = shell.schism(&["schema"]).code(0).out;
-    let schemas: BTreeMap<&str, Value> = names
-        .lines()
-        .map(|name| {
-            let schema = shell.schism(&["schema", name]).code(0).out;
-            (name, serde_json::from_str(&schema).expect("JSON"))
-        })
-        .collect();
-    let read =
-        |name: &str| std::fs::read_to_string(shell.path().join("runs").join(name)).expect("there");
-    let verdict: Value = serde_json::from_str(&read("latest/verdict.json")).expect("JSON");
-    let mut pairs = vec![("verdict", verdict.clone())];
-    pairs.extend(
-        verdict["findings"]
-            .as_array()
-            .expect("a list")
-            .iter()
-            .map(|f| ("finding", f.clone())),
-    );
-    pairs.extend(index(shell).into_iter().map(|line| ("index", line)));
-    let events = read("latest/events.jsonl");
-    assert!(events.lines().count() > 5, "{events}");
-    pairs.extend(
-        events
-            .lines()
-            .map(|l| ("events", serde_json::from_str(l).expect("JSON"))),
-    );
-    for (name, value) in pairs {
-        let found = schemas::violations(&schemas[name], &value, "");
-        assert!(found.is_empty(), "{name}: {found:?}\n{value}");
-    }
-}
-
 #[test]
 fn config_origins_man_pages_schemas_and_completions_work() {
     let shell = Shell::new();
@@ -287,7 +249,6 @@ fn config_origins_man_pages_schemas_and_completions_work() {
 }
 
 #[test]
-#[ignore = "long"]
 fn merging_runs_of_several_machines_gives_the_same_index_as_a_single_machine() {
     let shell = Shell::new();
     // Create twelve runs of three cases. The folder `one` has all twelve, and `shard1` and `shard2` have six each.

@@ -56,29 +56,6 @@ impl Drop for Mock {
     }
 }
 
-#[test]
-#[ignore = "needs python3"]
-fn the_adapter_passes_its_checks() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    needs(&NEEDED);
-    let shell = Shell::new();
-    with(&shell, &[]);
-    let test = [
-        "adapter",
-        "test",
-        "couchbase.yaml",
-        "--json",
-        "--op-timeout",
-        "2s",
-    ];
-    let said = Mock::start(&[]).schism(&shell, &test).code(0);
-    let page: Value = serde_json::from_str(&said.out).expect("JSON");
-    let checks = page["checks"].as_array().expect("a list");
-    assert_eq!(bad(checks), [""; 0], "{page}");
-    // There are twelve checks for the register and six for the counter.
-    assert_eq!(checks.len(), 18, "{page}");
-}
-
 /// A run: its workload, a change to the adapter, the options of the mock, and the expected exit code. The change is optional. It
 /// is a pair of a text in the adapter's source and its replacement.
 type Run = (
@@ -116,36 +93,6 @@ const RUNS: [Run; 8] = [
 
 #[test]
 #[ignore = "needs python3"]
-fn runs_find_lost_changes_and_wrong_refusals_and_nothing_else() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    needs(&NEEDED);
-    for (workload, change, options, code) in RUNS {
-        let shell = Shell::new();
-        let changes: Vec<_> = change
-            .iter()
-            .map(|(from, to)| ("couchbase.py", *from, *to))
-            .collect();
-        with(&shell, &changes);
-        // A run that must find a violation stops as soon as it has one, so a long time limit makes the test no slower.
-        let time = if code == 0 { "8s" } else { "60s" };
-        let run = [
-            "run",
-            "couchbase.yaml",
-            "--workload",
-            workload,
-            "--time",
-            time,
-            "--fail-fast",
-            "--progress",
-            "none",
-        ];
-        let said = Mock::start(options).schism(&shell, &run).code(code);
-        said.says(&format!("{workload} × none × couchbase"));
-    }
-}
-
-#[test]
-#[ignore = "needs python3"]
 fn calls_can_be_tried_by_hand() {
     needs(&NEEDED);
     let shell = Shell::new();
@@ -169,4 +116,62 @@ fn calls_can_be_tried_by_hand() {
         &[("couchbase.py", "\"COUCHBASE_USER\"", "\"NOBODY\"")],
     );
     attempt(&["write", "key=1", "value=3"]).says("fail: the call did not take effect (error-10000");
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs python3"]
+    fn the_adapter_passes_its_checks() {
+        let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+        needs(&NEEDED);
+        let shell = Shell::new();
+        with(&shell, &[]);
+        let test = [
+            "adapter",
+            "test",
+            "couchbase.yaml",
+            "--json",
+            "--op-timeout",
+            "2s",
+        ];
+        let said = Mock::start(&[]).schism(&shell, &test).code(0);
+        let page: Value = serde_json::from_str(&said.out).expect("JSON");
+        let checks = page["checks"].as_array().expect("a list");
+        assert_eq!(bad(checks), [""; 0], "{page}");
+        // There are twelve checks for the register and six for the counter.
+        assert_eq!(checks.len(), 18, "{page}");
+    }
+
+    #[test]
+    #[ignore = "needs python3"]
+    fn runs_find_lost_changes_and_wrong_refusals_and_nothing_else() {
+        let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+        needs(&NEEDED);
+        for (workload, change, options, code) in RUNS {
+            let shell = Shell::new();
+            let changes: Vec<_> = change
+                .iter()
+                .map(|(from, to)| ("couchbase.py", *from, *to))
+                .collect();
+            with(&shell, &changes);
+            // A run that must find a violation stops as soon as it has one, so a long time limit makes the test no slower.
+            let time = if code == 0 { "8s" } else { "60s" };
+            let run = [
+                "run",
+                "couchbase.yaml",
+                "--workload",
+                workload,
+                "--time",
+                time,
+                "--fail-fast",
+                "--progress",
+                "none",
+            ];
+            let said = Mock::start(options).schism(&shell, &run).code(code);
+            said.says(&format!("{workload} × none × couchbase"));
+        }
+    }
 }

@@ -86,35 +86,6 @@ fn an_adapter_is_tested_against_a_cluster() {
 
 #[test]
 #[ignore = "needs root, sshd, nft and python3"]
-fn a_run_is_repeated_elsewhere_without_its_project() {
-    let _alone = root::alone(&["/usr/bin/python3"]);
-    let shell = Shell::new();
-    project(&shell, SENT);
-    let cases = "cluster: { lab: 2 }\nfaults: none\nrun: { time: 2s, rate: 100/s, settle: 2s }\ncases: [{ target: { prefix: b, adapter: sent.yaml } }]\n";
-    shell.write("project/test/schism.yaml", cases);
-    let ended = shell.judged(&["run", "project/test/schism.yaml"]);
-    ended.code(1).says("register-sent-b");
-    let run = shell
-        .path()
-        .join("runs/latest")
-        .canonicalize()
-        .expect("a run");
-    let write = ["repro", "latest", "--write", "project/again.yaml"];
-    shell.schism(&write).code(0);
-    let again = fs::read_to_string(shell.path().join("project/again.yaml")).expect("written");
-    assert!(again.contains(r#"adapter: "test/sent.yaml""#), "{again}");
-
-    let elsewhere = Shell::new();
-    fs::rename(run, elsewhere.path().join("artifact")).expect("the same filesystem");
-    fs::remove_dir_all(shell.path().join("project")).expect("removable");
-    let ended = elsewhere.judged(&["repro", "./artifact", "--first"]);
-    ended.code(1).says("the run's copy is used");
-    assert!(read(&elsewhere, "meta.json").contains(r#"prefix: \"b\""#));
-    root::assert_nothing_left(shell.path());
-}
-
-#[test]
-#[ignore = "needs root, sshd, nft and python3"]
 fn a_start_that_fails_shows_the_command_and_the_log() {
     let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
@@ -208,6 +179,40 @@ mod releases {
         ];
         let ended = shell.schism(&[&hunt[..], &LOAD, &stale].concat());
         ended.code(1).says("register-consul-stale");
+        root::assert_nothing_left(shell.path());
+    }
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and python3"]
+    fn a_run_is_repeated_elsewhere_without_its_project() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        project(&shell, SENT);
+        let cases = "cluster: { lab: 2 }\nfaults: none\nrun: { time: 2s, rate: 100/s, settle: 2s }\ncases: [{ target: { prefix: b, adapter: sent.yaml } }]\n";
+        shell.write("project/test/schism.yaml", cases);
+        let ended = shell.judged(&["run", "project/test/schism.yaml"]);
+        ended.code(1).says("register-sent-b");
+        let run = shell
+            .path()
+            .join("runs/latest")
+            .canonicalize()
+            .expect("a run");
+        let write = ["repro", "latest", "--write", "project/again.yaml"];
+        shell.schism(&write).code(0);
+        let again = fs::read_to_string(shell.path().join("project/again.yaml")).expect("written");
+        assert!(again.contains(r#"adapter: "test/sent.yaml""#), "{again}");
+
+        let elsewhere = Shell::new();
+        fs::rename(run, elsewhere.path().join("artifact")).expect("the same filesystem");
+        fs::remove_dir_all(shell.path().join("project")).expect("removable");
+        let ended = elsewhere.judged(&["repro", "./artifact", "--first"]);
+        ended.code(1).says("the run's copy is used");
+        assert!(read(&elsewhere, "meta.json").contains(r#"prefix: \"b\""#));
         root::assert_nothing_left(shell.path());
     }
 }

@@ -145,15 +145,6 @@ const MISTAKES: [Mistake; 12] = [
     ),
 ];
 
-#[test]
-#[ignore = "needs redis-server and python3"]
-fn each_mistake_is_caught_by_the_intended_check() {
-    needs(&REDIS);
-    for some in MISTAKES.chunks(4) {
-        side_by_side(some, is_caught);
-    }
-}
-
 /// Runs `each` for all elements at the same time. This saves time, because `each` spends most of its time waiting.
 fn side_by_side<T: Sync>(all: &[T], each: impl Fn(&T) + Sync) {
     std::thread::scope(|scope| {
@@ -182,29 +173,6 @@ fn is_caught((what, changes, check): &Mistake) {
         !told["fix"].as_str().expect("text").is_empty(),
         "{what}: {told}"
     );
-}
-
-#[test]
-#[ignore = "needs etcd"]
-fn wrong_outcome_rules_are_caught() {
-    needs(&["etcd"]);
-    let outcomes = |rules: &str| format!("timeout: 1s\noutcomes: {{ {rules} }}\nlaunch:");
-    let lies = [
-        "fail: [refused, timeout]",
-        "fail: [refused, reset]",
-        "ok: [2xx, timeout]",
-    ];
-    side_by_side(&lies, |rules| {
-        let shell = Shell::new();
-        let changes = [("etcd-v2.http.yaml", "launch:", &*outcomes(rules))];
-        with(&shell, &changes);
-        let (ended, checks) = tested(&shell, "etcd-v2.http.yaml", &[]);
-        assert_eq!(bad(&checks), ["lie drill"], "{rules}: {checks:#?}");
-        assert_eq!(ended.code, Some(1), "{rules}");
-    });
-    let shell = Shell::new();
-    with(&shell, &[("etcd-v2.http.yaml", ", absent: 404", "")]);
-    assert!(bad(&tested(&shell, "etcd-v2.http.yaml", &[]).1).contains(&"absent is absent"));
 }
 
 #[test]
@@ -245,32 +213,69 @@ fn a_missing_server_exits_with_4_and_bad_arguments_exit_with_2() {
     }
 }
 
-/// Tests an adapter for a database that loses its data when its process is killed. Calls made during the fault `kill` prove nothing,
-/// because their data is lost even if the adapter is honest. So the calls made during other faults must expose a lying adapter.
-#[test]
-#[ignore = "needs redis-server and python3"]
-fn a_lie_about_time_limits_is_caught_where_the_node_forgets_its_data() {
-    needs(&REDIS);
-    let forgets = ("redis.yaml", "--appendonly yes --appendfsync always ", "");
-    let (what, changes, _) = MISTAKES[0];
-    let lies: Vec<_> = changes
-        .iter()
-        .map(|(from, to)| ("redis.py", *from, *to))
-        .collect();
-    side_by_side(&[true, false], |honest| {
-        let shell = Shell::new();
-        let lies = if *honest { &[] } else { &lies[..] };
-        with(&shell, &[&[forgets][..], lies].concat());
-        let (_, checks) = tested(&shell, "redis.yaml", &[]);
-        let drill = checks.iter().find(|c| c["name"] == "lie drill");
-        let drill = drill.expect("the lie drill ran");
-        match honest {
-            true => {
-                assert_eq!(drill["mark"], "advice", "{drill}");
-                let saw = drill["saw"].as_str().expect("text");
-                assert!(saw.contains("the node lost data"), "{saw}");
-            }
-            false => assert_eq!(drill["mark"], "bad", "{what}: {drill}"),
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs redis-server and python3"]
+    fn each_mistake_is_caught_by_the_intended_check() {
+        needs(&REDIS);
+        for some in MISTAKES.chunks(4) {
+            side_by_side(some, is_caught);
         }
-    });
+    }
+
+    /// Tests an adapter for a database that loses its data when its process is killed. Calls made during the fault `kill` prove nothing,
+    /// because their data is lost even if the adapter is honest. So the calls made during other faults must expose a lying adapter.
+    #[test]
+    #[ignore = "needs redis-server and python3"]
+    fn a_lie_about_time_limits_is_caught_where_the_node_forgets_its_data() {
+        needs(&REDIS);
+        let forgets = ("redis.yaml", "--appendonly yes --appendfsync always ", "");
+        let (what, changes, _) = MISTAKES[0];
+        let lies: Vec<_> = changes
+            .iter()
+            .map(|(from, to)| ("redis.py", *from, *to))
+            .collect();
+        side_by_side(&[true, false], |honest| {
+            let shell = Shell::new();
+            let lies = if *honest { &[] } else { &lies[..] };
+            with(&shell, &[&[forgets][..], lies].concat());
+            let (_, checks) = tested(&shell, "redis.yaml", &[]);
+            let drill = checks.iter().find(|c| c["name"] == "lie drill");
+            let drill = drill.expect("the lie drill ran");
+            match honest {
+                true => {
+                    assert_eq!(drill["mark"], "advice", "{drill}");
+                    let saw = drill["saw"].as_str().expect("text");
+                    assert!(saw.contains("the node lost data"), "{saw}");
+                }
+                false => assert_eq!(drill["mark"], "bad", "{what}: {drill}"),
+            }
+        });
+    }
+
+    #[test]
+    #[ignore = "needs etcd"]
+    fn wrong_outcome_rules_are_caught() {
+        needs(&["etcd"]);
+        let outcomes = |rules: &str| format!("timeout: 1s\noutcomes: {{ {rules} }}\nlaunch:");
+        let lies = [
+            "fail: [refused, timeout]",
+            "fail: [refused, reset]",
+            "ok: [2xx, timeout]",
+        ];
+        side_by_side(&lies, |rules| {
+            let shell = Shell::new();
+            let changes = [("etcd-v2.http.yaml", "launch:", &*outcomes(rules))];
+            with(&shell, &changes);
+            let (ended, checks) = tested(&shell, "etcd-v2.http.yaml", &[]);
+            assert_eq!(bad(&checks), ["lie drill"], "{rules}: {checks:#?}");
+            assert_eq!(ended.code, Some(1), "{rules}");
+        });
+        let shell = Shell::new();
+        with(&shell, &[("etcd-v2.http.yaml", ", absent: 404", "")]);
+        assert!(bad(&tested(&shell, "etcd-v2.http.yaml", &[]).1).contains(&"absent is absent"));
+    }
 }

@@ -151,96 +151,100 @@ fn a_project_from_schism_new_runs_unchanged() {
     shell.schism(&["new", "toy-three"]).code(2);
 }
 
-#[test]
-#[ignore = "needs redis-server and python3"]
-fn running_servers_get_calls_but_no_faults() {
-    needs(&["redis-server", "python3", "setpriv"]);
-    let shell = Shell::new();
-    with(&shell, &[]);
-    let redis = Redis::start(&shell);
-    let call = |words: &[&str]| {
-        let args = [
-            &["adapter", "try", "redis.yaml"],
-            words,
-            &["--at", &redis.at],
-        ]
-        .concat();
-        shell.schism(&args).code(0)
-    };
-    call(&["write", "key=7", "value=93"]).says("outcome  ok\n");
-    call(&["cas", "key=7", "from=1", "to=2"])
-        .says("outcome  fail: the call did not take effect (cas-mismatch)");
-    call(&["read", "key=7"])
-        .says("outcome  ok 93\n")
-        .says("rule     it says ok\n");
-    call(&["read", "key=8"]).says("outcome  ok, absent\n");
+mod nightly {
 
-    // Run twice. The second run finds the data of the first run, and must not report it as a violation.
-    shell.write(
-        "schism.yaml",
-        &format!("target: {{ adapter: redis.yaml, at: ['{}'] }}\n", redis.at),
-    );
-    for tested in [false, true] {
-        let args = [
-            "run",
-            "--time",
-            "10s",
-            "--rate",
-            "300/s",
-            "--progress",
-            "none",
-        ];
-        let said = shell
-            .schism(&args)
-            .code(0)
-            .says("is already running, so no faults are injected");
-        let warned = said.err.contains("redis has not passed its tests");
-        assert_eq!(warned, !tested, "{said:?}");
-        let test = [
-            "adapter",
-            "test",
-            "redis.yaml",
-            "--op-timeout",
-            "2s",
-            "--at",
-            &redis.at,
-        ];
-        shell.schism(&test).code(0);
+    use super::*;
+
+    #[test]
+    #[ignore = "needs redis-server and python3"]
+    fn running_servers_get_calls_but_no_faults() {
+        needs(&["redis-server", "python3", "setpriv"]);
+        let shell = Shell::new();
+        with(&shell, &[]);
+        let redis = Redis::start(&shell);
+        let call = |words: &[&str]| {
+            let args = [
+                &["adapter", "try", "redis.yaml"],
+                words,
+                &["--at", &redis.at],
+            ]
+            .concat();
+            shell.schism(&args).code(0)
+        };
+        call(&["write", "key=7", "value=93"]).says("outcome  ok\n");
+        call(&["cas", "key=7", "from=1", "to=2"])
+            .says("outcome  fail: the call did not take effect (cas-mismatch)");
+        call(&["read", "key=7"])
+            .says("outcome  ok 93\n")
+            .says("rule     it says ok\n");
+        call(&["read", "key=8"]).says("outcome  ok, absent\n");
+
+        // Run twice. The second run finds the data of the first run, and must not report it as a violation.
+        shell.write(
+            "schism.yaml",
+            &format!("target: {{ adapter: redis.yaml, at: ['{}'] }}\n", redis.at),
+        );
+        for tested in [false, true] {
+            let args = [
+                "run",
+                "--time",
+                "10s",
+                "--rate",
+                "300/s",
+                "--progress",
+                "none",
+            ];
+            let said = shell
+                .schism(&args)
+                .code(0)
+                .says("is already running, so no faults are injected");
+            let warned = said.err.contains("redis has not passed its tests");
+            assert_eq!(warned, !tested, "{said:?}");
+            let test = [
+                "adapter",
+                "test",
+                "redis.yaml",
+                "--op-timeout",
+                "2s",
+                "--at",
+                &redis.at,
+            ];
+            shell.schism(&test).code(0);
+        }
+        let verdict = std::fs::read_to_string(shell.path().join("runs/latest/verdict.json"))
+            .expect("the run wrote a verdict");
+        let verdict: Value = serde_json::from_str(&verdict).expect("JSON");
+        assert_eq!(verdict["case"], "register × none × redis", "{verdict}");
+        // The final reads alone are 64 calls, because each of four clients reads sixteen keys.
+        assert!(verdict["ops"]["ok"].as_u64() > Some(64), "{verdict}");
+        let calls = std::fs::read_to_string(shell.path().join("runs/latest/history.jsonl"))
+            .expect("the run wrote a history");
+        assert!(calls.contains("\"cas\""), "the run made no cas call");
+
+        let refused = shell.schism(&["run", "--faults", "kill", "--time", "2s"]);
+        refused
+            .code(2)
+            .says("cannot inject faults into nodes that it did not start")
+            .says("--lab 5");
+        shell
+            .schism(&["run", "redis.yaml", "--at", "localhost"])
+            .code(2)
+            .says("such as localhost:7000");
+        shell
+            .schism(&["run", "embedded", "--at", &redis.at])
+            .code(2)
+            .says("target.at");
     }
-    let verdict = std::fs::read_to_string(shell.path().join("runs/latest/verdict.json"))
-        .expect("the run wrote a verdict");
-    let verdict: Value = serde_json::from_str(&verdict).expect("JSON");
-    assert_eq!(verdict["case"], "register × none × redis", "{verdict}");
-    // The final reads alone are 64 calls, because each of four clients reads sixteen keys.
-    assert!(verdict["ops"]["ok"].as_u64() > Some(64), "{verdict}");
-    let calls = std::fs::read_to_string(shell.path().join("runs/latest/history.jsonl"))
-        .expect("the run wrote a history");
-    assert!(calls.contains("\"cas\""), "the run made no cas call");
 
-    let refused = shell.schism(&["run", "--faults", "kill", "--time", "2s"]);
-    refused
-        .code(2)
-        .says("cannot inject faults into nodes that it did not start")
-        .says("--lab 5");
-    shell
-        .schism(&["run", "redis.yaml", "--at", "localhost"])
-        .code(2)
-        .says("such as localhost:7000");
-    shell
-        .schism(&["run", "embedded", "--at", &redis.at])
-        .code(2)
-        .says("target.at");
-}
-
-#[test]
-#[ignore = "needs python3"]
-fn a_run_in_which_nothing_succeeds_ends_early_and_says_why() {
-    needs(&["python3"]);
-    let shell = Shell::new();
-    // The adapter refuses every call after the first one, like a database whose disk has become full.
-    shell.write(
-        "full.py",
-        r#"
+    #[test]
+    #[ignore = "needs python3"]
+    fn a_run_in_which_nothing_succeeds_ends_early_and_says_why() {
+        needs(&["python3"]);
+        let shell = Shell::new();
+        // The adapter refuses every call after the first one, like a database whose disk has become full.
+        shell.write(
+            "full.py",
+            r#"
 import json, os, sys
 input()
 print(json.dumps({"ready": {"v": 1, "ops": ["read", "write", "cas"]}}), flush=True)
@@ -249,17 +253,18 @@ for call in map(json.loads, sys.stdin):
     open("asked", "w").close()
     print(json.dumps({"id": call["id"], **said}), flush=True)
 "#,
-    );
-    shell.write(
-        "full.yaml",
-        "adapter: full\nport: 1\nstdio: python3 full.py\n",
-    );
-    let run = ["run", "full.yaml", "--at", "127.0.0.1:1"];
-    let time = ["--time", "10m", "--rate", "100/s", "--progress", "none"];
-    shell
-        .schism(&[&run[..], &time].concat())
-        .code(3)
-        .says("no call succeeded in the first 10s, so the run stops now: read-only × ")
-        .says("The most frequent errors: read-only × ")
-        .says("(n1: read-only: the disk is full)");
+        );
+        shell.write(
+            "full.yaml",
+            "adapter: full\nport: 1\nstdio: python3 full.py\n",
+        );
+        let run = ["run", "full.yaml", "--at", "127.0.0.1:1"];
+        let time = ["--time", "10m", "--rate", "100/s", "--progress", "none"];
+        shell
+            .schism(&[&run[..], &time].concat())
+            .code(3)
+            .says("no call succeeded in the first 10s, so the run stops now: read-only × ")
+            .says("The most frequent errors: read-only × ")
+            .says("(n1: read-only: the disk is full)");
+    }
 }

@@ -19,38 +19,6 @@ fn of<'a>(checks: &'a [Value], workload: &str) -> Vec<&'a Value> {
     own.collect()
 }
 
-#[test]
-#[ignore = "needs redis-server and python3"]
-fn honest_adapters_pass_the_checks_of_each_workload_that_they_serve() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    needs(&REDIS);
-    for (file, workloads) in [
-        ("redis-lua.yaml", &["bank", "list-append"][..]),
-        (
-            "sqlite.yaml",
-            &[
-                "register",
-                "list-append",
-                "set-full",
-                "counter",
-                "bank",
-                "unique-ids",
-                "queue",
-            ],
-        ),
-    ] {
-        let shell = Shell::new();
-        with(&shell, &[]);
-        let (ended, checks) = tested(&shell, file, &[]);
-        assert_eq!(bad(&checks), [""; 0], "{file}: {checks:#?}");
-        assert_eq!(ended.code, Some(0));
-        for workload in workloads {
-            let made = of(&checks, workload);
-            assert!(made.len() >= 6, "{file}: {workload}: {checks:#?}");
-        }
-    }
-}
-
 /// A deliberate bug in the SQLite adapter: the workload, the text replacements that introduce the bug, and the message expected
 /// from the checks.
 type Lie = (
@@ -100,26 +68,6 @@ const LIES: [Lie; 6] = [
         "it appeared 2 times",
     ),
 ];
-
-#[test]
-#[ignore = "needs python3"]
-fn a_lie_about_a_workload_is_caught_by_its_checks() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    needs(&["python3"]);
-    for (workload, changes, told) in LIES {
-        let shell = Shell::new();
-        let changes: Vec<_> = changes.iter().map(|(a, b)| ("sqlite.py", *a, *b)).collect();
-        with(&shell, &changes);
-        let (ended, checks) = tested(&shell, "sqlite.yaml", &["--workload", workload]);
-        assert_eq!(ended.code, Some(1), "{workload}: {checks:#?}");
-        let caught = checks
-            .iter()
-            .find(|c| c["mark"] == "bad")
-            .expect("one check fails");
-        let saw = caught["saw"].as_str().expect("text");
-        assert!(saw.contains(told), "{workload}: {caught}");
-    }
-}
 
 /// The edits to the Redis adapter that split a transfer into two Lua scripts. The first script takes the money from one account,
 /// and the second adds it to the other. A read between the two scripts misses the money. Each edit is `(file, old text, new text)`.
@@ -272,39 +220,97 @@ fn an_adapter_file_can_serve_the_bank_workload_over_http() {
         .says("did you mean `transfer`?");
 }
 
-#[test]
-#[ignore = "needs python3"]
-fn an_adapter_generated_for_a_workload_runs_unchanged() {
-    needs(&["python3"]);
-    let shell = Shell::new();
-    shell
-        .schism(&["new", "mine", "--workload", "bank"])
-        .code(0)
-        .says("mine/mine.py");
-    let (ended, checks) = tested(&shell, "mine/mine.yaml", &[]);
-    assert_eq!(ended.code, Some(0), "{checks:#?}");
-    let run = [
-        "run",
-        "mine/schism.yaml",
-        "--time",
-        "8s",
-        "--progress",
-        "none",
-    ];
-    shell.schism(&run).code(0).says("bank × none × mine");
-    let http = [
-        "new",
-        "web",
-        "--workload",
-        "bank",
-        "--http",
-        "localhost:7000",
-    ];
-    shell.schism(&http).code(0);
-    let file = std::fs::read_to_string(shell.path().join("web/web.yaml")).expect("the file exists");
-    assert!(file.contains("transfer: {"), "{file}");
-    shell
-        .schism(&["new", "no", "--workload", "bnak"])
-        .code(2)
-        .says("bank");
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs redis-server and python3"]
+    fn honest_adapters_pass_the_checks_of_each_workload_that_they_serve() {
+        let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+        needs(&REDIS);
+        for (file, workloads) in [
+            ("redis-lua.yaml", &["bank", "list-append"][..]),
+            (
+                "sqlite.yaml",
+                &[
+                    "register",
+                    "list-append",
+                    "set-full",
+                    "counter",
+                    "bank",
+                    "unique-ids",
+                    "queue",
+                ],
+            ),
+        ] {
+            let shell = Shell::new();
+            with(&shell, &[]);
+            let (ended, checks) = tested(&shell, file, &[]);
+            assert_eq!(bad(&checks), [""; 0], "{file}: {checks:#?}");
+            assert_eq!(ended.code, Some(0));
+            for workload in workloads {
+                let made = of(&checks, workload);
+                assert!(made.len() >= 6, "{file}: {workload}: {checks:#?}");
+            }
+        }
+    }
+
+    #[test]
+    #[ignore = "needs python3"]
+    fn a_lie_about_a_workload_is_caught_by_its_checks() {
+        let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+        needs(&["python3"]);
+        for (workload, changes, told) in LIES {
+            let shell = Shell::new();
+            let changes: Vec<_> = changes.iter().map(|(a, b)| ("sqlite.py", *a, *b)).collect();
+            with(&shell, &changes);
+            let (ended, checks) = tested(&shell, "sqlite.yaml", &["--workload", workload]);
+            assert_eq!(ended.code, Some(1), "{workload}: {checks:#?}");
+            let caught = checks
+                .iter()
+                .find(|c| c["mark"] == "bad")
+                .expect("one check fails");
+            let saw = caught["saw"].as_str().expect("text");
+            assert!(saw.contains(told), "{workload}: {caught}");
+        }
+    }
+
+    #[test]
+    #[ignore = "needs python3"]
+    fn an_adapter_generated_for_a_workload_runs_unchanged() {
+        needs(&["python3"]);
+        let shell = Shell::new();
+        shell
+            .schism(&["new", "mine", "--workload", "bank"])
+            .code(0)
+            .says("mine/mine.py");
+        let (ended, checks) = tested(&shell, "mine/mine.yaml", &[]);
+        assert_eq!(ended.code, Some(0), "{checks:#?}");
+        let run = [
+            "run",
+            "mine/schism.yaml",
+            "--time",
+            "8s",
+            "--progress",
+            "none",
+        ];
+        shell.schism(&run).code(0).says("bank × none × mine");
+        let http = [
+            "new",
+            "web",
+            "--workload",
+            "bank",
+            "--http",
+            "localhost:7000",
+        ];
+        shell.schism(&http).code(0);
+        let file =
+            std::fs::read_to_string(shell.path().join("web/web.yaml")).expect("the file exists");
+        assert!(file.contains("transfer: {"), "{file}");
+        shell
+            .schism(&["new", "no", "--workload", "bnak"])
+            .code(2)
+            .says("bank");
+    }
 }

@@ -2,8 +2,6 @@
 //! running until the first violation, resuming after a kill, and exit codes. The runs are short, use the embedded store, and do
 //! not need root.
 
-mod again;
-mod alike;
 mod pods;
 use std::{collections::BTreeSet, path::Path};
 
@@ -127,68 +125,6 @@ fn conforms<'a>(shell: &Shell, kind: &str, said: impl IntoIterator<Item = &'a Va
 }
 
 #[test]
-#[ignore = "long"]
-fn two_merged_shards_give_the_same_results_as_an_unsharded_campaign() {
-    let shell = shell(NIGHTLY);
-    let all = ["--seed", "0x5eed", "--jobs", "4"];
-    run(&shell, &[&all[..], &["--runs", "one"]].concat())
-        .code(1)
-        .says("12 cases: 6 pass · 2 fail · 4 unknown");
-    let mut sizes = Vec::new();
-    for (shard, runs) in [("1/2", "shard1"), ("2/2", "shard2")] {
-        let ended = run(
-            &shell,
-            &[&all[..], &["--shard", shard, "--runs", runs]].concat(),
-        );
-        assert!(matches!(ended.code, Some(0 | 1 | 3)), "{ended:?}");
-        sizes.push(states(&suite(&shell, runs)).len());
-    }
-    conforms(
-        &shell,
-        "suite",
-        [&suite(&shell, "one"), &suite(&shell, "shard1")],
-    );
-    assert_eq!(sizes.iter().sum::<usize>(), 12);
-    assert!(sizes.iter().all(|n| *n > 0), "{sizes:?}");
-    shell
-        .schism(&["--runs", "all", "merge", "shard1", "shard2"])
-        .code(0)
-        .says("12 runs copied")
-        .says("12 cases: 6 pass · 2 fail · 4 unknown");
-    let (one, merged) = (index(&shell, "one"), index(&shell, "all"));
-    assert_eq!(one.len(), 12);
-    assert_eq!(one, merged);
-    // Every line of the merged index is the same as in the shards, with all its findings.
-    let mut shards = [lines(&shell, "shard1"), lines(&shell, "shard2")].concat();
-    shards.sort();
-    assert_eq!(lines(&shell, "all"), shards);
-    let verdicts = |word: &str| one.iter().filter(|line| line.3 == word).count();
-    assert_eq!(
-        [verdicts("pass"), verdicts("unknown"), verdicts("fail")],
-        [6, 4, 2]
-    );
-    let seeds: BTreeSet<&String> = one.iter().map(|line| &line.2).collect();
-    assert_eq!(seeds.len(), 12, "every run has a seed of its own");
-    // `index.html` names every case. How often it names `loose` varies with that case's findings, so that count is not compared.
-    let named = |runs: &str, case: &str| {
-        let page = std::fs::read_to_string(shell.path().join(runs).join("index.html"));
-        page.expect("a page").matches(case).count()
-    };
-    for case in ["calm", "silent"] {
-        assert_eq!(named("one", case), named("all", case), "{case}");
-    }
-    for case in ["calm", "silent", "loose"] {
-        assert!(named("all", case) > 0, "{case}");
-    }
-    // A second merge changes nothing.
-    shell
-        .schism(&["--runs", "all", "merge", "shard2"])
-        .code(0)
-        .says("0 runs copied");
-    assert_eq!(index(&shell, "all"), merged);
-}
-
-#[test]
 fn cases_are_selected_by_name_or_expression_and_shards_do_not_overlap() {
     let shell = shell(NIGHTLY);
     let plan = |args: &[&str]| {
@@ -259,71 +195,6 @@ fn cases_are_selected_by_name_or_expression_and_shards_do_not_overlap() {
 
 #[test]
 #[ignore = "long"]
-fn a_suite_exits_with_the_code_of_its_worst_case() {
-    let shell = shell(MIXED);
-    for (cases, code) in [
-        (&["calm"][..], 0),
-        (&["calm", "silent"], 3),
-        (&["silent", "calm", "refused"], 4),
-        (&["gone", "silent"], 4),
-        (&["refused", "loose", "silent"], 1),
-    ] {
-        let ended = run(&shell, cases).code(code);
-        // The worst results are at the end of the output, next to the prompt of the shell.
-        let words = |line: &str| {
-            line.split_whitespace()
-                .nth(1)
-                .unwrap_or_default()
-                .to_owned()
-        };
-        let rows: Vec<String> = ended
-            .err
-            .lines()
-            .filter(|l| l.contains(" × "))
-            .map(words)
-            .collect();
-        let rank = |word: &String| {
-            ["pass", "unknown", "error", "fail"]
-                .iter()
-                .position(|w| w == word)
-        };
-        let table = &rows[rows.len() - cases.len()..];
-        assert!(table.is_sorted_by_key(rank), "{table:?}\n{}", ended.err);
-    }
-    // With `--retry-errors`, a case whose node could not be reached is run again. A case that the target refused is not run
-    // again.
-    run(&shell, &["gone", "refused", "--retry-errors", "2"])
-        .code(4)
-        .says("broke 2 times and was retried");
-    let record = suite(&shell, "runs");
-    conforms(&shell, "suite", [&record]);
-    let reruns: Vec<usize> = record["cases"]
-        .as_array()
-        .expect("a list")
-        .iter()
-        .map(|case| case["reruns"].as_array().expect("a list").len())
-        .collect();
-    assert_eq!(reruns, [0, 2]);
-    let id = record["suite"].as_str().expect("the suite's ID");
-    let text = |name: &str| {
-        std::fs::read_to_string(shell.path().join("runs").join(name)).expect("readable")
-    };
-    let junit = text(&format!("suites/{id}.junit.xml"));
-    assert_eq!(junit.matches("<rerunError ").count(), 2, "{junit}");
-    assert!(!junit.contains("flaky"), "{junit}");
-    // `index.html` has a row for each suite, with the results of all its runs, including the repeated runs.
-    let page = text("index.html");
-    for said in [
-        id,
-        "2 runs: 2 error<",
-        "3 runs: 1 fail · 1 error · 1 unknown<",
-    ] {
-        assert!(page.contains(said), "{said}: {page}");
-    }
-}
-
-#[test]
-#[ignore = "long"]
 fn gc_deletes_a_suite_when_it_deletes_its_last_run() {
     let shell = shell(MIXED);
     run(&shell, &["calm", "gone"]).code(4);
@@ -343,35 +214,6 @@ fn gc_deletes_a_suite_when_it_deletes_its_last_run() {
 
 #[test]
 #[ignore = "long"]
-fn a_case_that_would_exceed_the_budget_is_skipped_and_reported() {
-    let shell = shell(MIXED);
-    let ended = run(&shell, &["calm", "long", "--budget", "2m"]).code(3);
-    assert!(
-        ended.err.contains("2 cases: 1 pass · 1 not run"),
-        "{}",
-        ended.err
-    );
-    let left = ended
-        .err
-        .lines()
-        .find(|l| l.contains("skipped"))
-        .expect("a row");
-    assert!(
-        left.contains("long × none") && left.contains("budget"),
-        "{left}"
-    );
-    let record = suite(&shell, "runs");
-    assert_eq!(states(&record), ["ended", "left-out"]);
-    assert_eq!(record["exit"], 3);
-    // A violation decides the exit code even if cases were left out. The next campaign begins with the case that found the
-    // violation.
-    run(&shell, &["calm", "loose", "long", "--budget", "2m"]).code(1);
-    let plan = run(&shell, &["--budget", "2m", "--dry-run"]).code(0).out;
-    assert!(plan.starts_with("loose/partition"), "{plan}");
-}
-
-#[test]
-#[ignore = "long"]
 fn until_fail_stops_at_the_first_violation_or_at_the_repeat_limit() {
     let shell = shell(MIXED);
     let ended = run(&shell, &["loose", "calm", "--until-fail"]).code(1);
@@ -387,4 +229,167 @@ fn until_fail_stops_at_the_first_violation_or_at_the_repeat_limit() {
         .map(|case| case["seed"].as_str().expect("a seed"))
         .collect();
     assert_eq!(seeds.len(), 2);
+}
+
+mod nightly {
+    mod again;
+    mod alike;
+
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn two_merged_shards_give_the_same_results_as_an_unsharded_campaign() {
+        let shell = shell(NIGHTLY);
+        let all = ["--seed", "0x5eed", "--jobs", "4"];
+        run(&shell, &[&all[..], &["--runs", "one"]].concat())
+            .code(1)
+            .says("12 cases: 6 pass · 2 fail · 4 unknown");
+        let mut sizes = Vec::new();
+        for (shard, runs) in [("1/2", "shard1"), ("2/2", "shard2")] {
+            let ended = run(
+                &shell,
+                &[&all[..], &["--shard", shard, "--runs", runs]].concat(),
+            );
+            assert!(matches!(ended.code, Some(0 | 1 | 3)), "{ended:?}");
+            sizes.push(states(&suite(&shell, runs)).len());
+        }
+        conforms(
+            &shell,
+            "suite",
+            [&suite(&shell, "one"), &suite(&shell, "shard1")],
+        );
+        assert_eq!(sizes.iter().sum::<usize>(), 12);
+        assert!(sizes.iter().all(|n| *n > 0), "{sizes:?}");
+        shell
+            .schism(&["--runs", "all", "merge", "shard1", "shard2"])
+            .code(0)
+            .says("12 runs copied")
+            .says("12 cases: 6 pass · 2 fail · 4 unknown");
+        let (one, merged) = (index(&shell, "one"), index(&shell, "all"));
+        assert_eq!(one.len(), 12);
+        assert_eq!(one, merged);
+        // Every line of the merged index is the same as in the shards, with all its findings.
+        let mut shards = [lines(&shell, "shard1"), lines(&shell, "shard2")].concat();
+        shards.sort();
+        assert_eq!(lines(&shell, "all"), shards);
+        let verdicts = |word: &str| one.iter().filter(|line| line.3 == word).count();
+        assert_eq!(
+            [verdicts("pass"), verdicts("unknown"), verdicts("fail")],
+            [6, 4, 2]
+        );
+        let seeds: BTreeSet<&String> = one.iter().map(|line| &line.2).collect();
+        assert_eq!(seeds.len(), 12, "every run has a seed of its own");
+        // `index.html` names every case. How often it names `loose` varies with that case's findings, so that count is not compared.
+        let named = |runs: &str, case: &str| {
+            let page = std::fs::read_to_string(shell.path().join(runs).join("index.html"));
+            page.expect("a page").matches(case).count()
+        };
+        for case in ["calm", "silent"] {
+            assert_eq!(named("one", case), named("all", case), "{case}");
+        }
+        for case in ["calm", "silent", "loose"] {
+            assert!(named("all", case) > 0, "{case}");
+        }
+        // A second merge changes nothing.
+        shell
+            .schism(&["--runs", "all", "merge", "shard2"])
+            .code(0)
+            .says("0 runs copied");
+        assert_eq!(index(&shell, "all"), merged);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn a_suite_exits_with_the_code_of_its_worst_case() {
+        let shell = shell(MIXED);
+        for (cases, code) in [
+            (&["calm"][..], 0),
+            (&["calm", "silent"], 3),
+            (&["silent", "calm", "refused"], 4),
+            (&["gone", "silent"], 4),
+            (&["refused", "loose", "silent"], 1),
+        ] {
+            let ended = run(&shell, cases).code(code);
+            // The worst results are at the end of the output, next to the prompt of the shell.
+            let words = |line: &str| {
+                line.split_whitespace()
+                    .nth(1)
+                    .unwrap_or_default()
+                    .to_owned()
+            };
+            let rows: Vec<String> = ended
+                .err
+                .lines()
+                .filter(|l| l.contains(" × "))
+                .map(words)
+                .collect();
+            let rank = |word: &String| {
+                ["pass", "unknown", "error", "fail"]
+                    .iter()
+                    .position(|w| w == word)
+            };
+            let table = &rows[rows.len() - cases.len()..];
+            assert!(table.is_sorted_by_key(rank), "{table:?}\n{}", ended.err);
+        }
+        // With `--retry-errors`, a case whose node could not be reached is run again. A case that the target refused is not run
+        // again.
+        run(&shell, &["gone", "refused", "--retry-errors", "2"])
+            .code(4)
+            .says("broke 2 times and was retried");
+        let record = suite(&shell, "runs");
+        conforms(&shell, "suite", [&record]);
+        let reruns: Vec<usize> = record["cases"]
+            .as_array()
+            .expect("a list")
+            .iter()
+            .map(|case| case["reruns"].as_array().expect("a list").len())
+            .collect();
+        assert_eq!(reruns, [0, 2]);
+        let id = record["suite"].as_str().expect("the suite's ID");
+        let text = |name: &str| {
+            std::fs::read_to_string(shell.path().join("runs").join(name)).expect("readable")
+        };
+        let junit = text(&format!("suites/{id}.junit.xml"));
+        assert_eq!(junit.matches("<rerunError ").count(), 2, "{junit}");
+        assert!(!junit.contains("flaky"), "{junit}");
+        // `index.html` has a row for each suite, with the results of all its runs, including the repeated runs.
+        let page = text("index.html");
+        for said in [
+            id,
+            "2 runs: 2 error<",
+            "3 runs: 1 fail · 1 error · 1 unknown<",
+        ] {
+            assert!(page.contains(said), "{said}: {page}");
+        }
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn a_case_that_would_exceed_the_budget_is_skipped_and_reported() {
+        let shell = shell(MIXED);
+        let ended = run(&shell, &["calm", "long", "--budget", "2m"]).code(3);
+        assert!(
+            ended.err.contains("2 cases: 1 pass · 1 not run"),
+            "{}",
+            ended.err
+        );
+        let left = ended
+            .err
+            .lines()
+            .find(|l| l.contains("skipped"))
+            .expect("a row");
+        assert!(
+            left.contains("long × none") && left.contains("budget"),
+            "{left}"
+        );
+        let record = suite(&shell, "runs");
+        assert_eq!(states(&record), ["ended", "left-out"]);
+        assert_eq!(record["exit"], 3);
+        // A violation decides the exit code even if cases were left out. The next campaign begins with the case that found the
+        // violation.
+        run(&shell, &["calm", "loose", "long", "--budget", "2m"]).code(1);
+        let plan = run(&shell, &["--budget", "2m", "--dry-run"]).code(0).out;
+        assert!(plan.starts_with("loose/partition"), "{plan}");
+    }
 }

@@ -1,9 +1,12 @@
 //! Tests the output of `--json`: every line conforms to the schema, and the last line is the verdict, no matter how the run ends.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 
 use super::{
-    LONG, NOTHING, STALE, Shell, file, finish, schemas, signal, start, support::Ended, wait_for,
+    LONG, NOTHING, STALE, Shell, UNTIL_FOUND, file, finish, schemas, signal, start, support::Ended,
+    wait_for,
 };
 
 /// Checks that every line conforms to the schema from `schism schema events`, and that only the last line is a verdict. Returns
@@ -27,13 +30,53 @@ fn conforms(shell: &Shell, said: &Ended) -> Value {
     last
 }
 
+/// Checks that all machine-readable output of the last run and of the index conforms to the schemas.
+fn files_conform(shell: &Shell) {
+    let names = shell.schism(&["schema"]).code(0).out;
+    let schemas: BTreeMap<&str, Value> = names
+        .lines()
+        .map(|name| {
+            let schema = shell.schism(&["schema", name]).code(0).out;
+            (name, serde_json::from_str(&schema).expect("JSON"))
+        })
+        .collect();
+    let read =
+        |name: &str| std::fs::read_to_string(shell.path().join("runs").join(name)).expect("there");
+    let verdict: Value = serde_json::from_str(&read("latest/verdict.json")).expect("JSON");
+    let mut pairs = vec![("verdict", verdict.clone())];
+    pairs.extend(
+        verdict["findings"]
+            .as_array()
+            .expect("a list")
+            .iter()
+            .map(|f| ("finding", f.clone())),
+    );
+    let index = read("index.jsonl");
+    pairs.extend(
+        index
+            .lines()
+            .map(|l| ("index", serde_json::from_str(l).expect("JSON"))),
+    );
+    let events = read("latest/events.jsonl");
+    assert!(events.lines().count() > 5, "{events}");
+    pairs.extend(
+        events
+            .lines()
+            .map(|l| ("events", serde_json::from_str(l).expect("JSON"))),
+    );
+    for (name, value) in pairs {
+        let found = schemas::violations(&schemas[name], &value, "");
+        assert!(found.is_empty(), "{name}: {found:?}\n{value}");
+    }
+}
+
 #[test]
 #[ignore = "long"]
 fn events_match_the_schema_however_the_run_ends() {
     let shell = Shell::new();
     let json = |args: &[&str]| shell.schism(&[args, &["--json"]].concat());
     let table: [(&[&str], &str, i32); 5] = [
-        (&[&STALE[..], &["--time", "4s"]].concat(), "fail", 1),
+        (&[&STALE[..], &UNTIL_FOUND].concat(), "fail", 1),
         (&NOTHING, "unknown", 3),
         (&["run", "etdc"], "error", 2),
         (&["run", "--no-such-flag"], "error", 2),
@@ -54,6 +97,9 @@ fn events_match_the_schema_however_the_run_ends() {
         let said = json(args).code(code);
         let last = conforms(&shell, &said);
         assert_eq!(last["verdict"], word, "{args:?}");
+        if word != "error" {
+            files_conform(&shell);
+        }
     }
     let child = start(&shell, &[&LONG[..], &["--json"]].concat());
     wait_for(&shell, "faults.jsonl", "\"verify\"");

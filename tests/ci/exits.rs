@@ -2,8 +2,8 @@
 //! interruption by signals, and panics in schism itself.
 
 use super::{
-    LONG, NOTHING, PATIENCE, STALE, Shell, file, finish, nothing_left, schemas, signal, stale,
-    start, support, verdict, wait_for,
+    LONG, NOTHING, PATIENCE, STALE, Shell, UNTIL_FOUND, file, finish, nothing_left, schemas,
+    signal, stale, start, support, verdict, wait_for,
 };
 
 /// Returns a history of three calls: a write of 1, a write of 2, and a read that returns `read`.
@@ -28,7 +28,6 @@ fn history(read: &str) -> String {
 }
 
 #[test]
-#[ignore = "long"]
 fn checking_several_histories_exits_with_the_most_serious_code() {
     let shell = Shell::new();
     shell.write("pass", &history("2"));
@@ -234,43 +233,6 @@ fn a_third_interrupt_leaves_at_once_and_says_how_to_heal() {
 }
 
 #[test]
-#[ignore = "long"]
-fn repro_uses_the_same_exit_codes_as_run() {
-    let shell = Shell::new();
-    stale(&shell).code(1);
-    shell
-        .schism(&["repro", "latest", "--tries", "5", "--first"])
-        .code(1)
-        .says("reproduced");
-    // The store in this configuration keeps its promise, so the violation cannot be reproduced.
-    let yaml = "version: 1\ntarget: { adapter: embedded }\nfaults: [pause]\nrun: { time: 2s }\n";
-    shell.write("calm.yaml", yaml);
-    shell
-        .schism(&[
-            "repro",
-            "calm.yaml",
-            "--tries",
-            "1",
-            "--class",
-            "stale-read",
-        ])
-        .code(3)
-        .says("not reproduced")
-        .says("does not prove that the violation is gone");
-    shell.schism(&["repro", "nosuch", "--tries", "1"]).code(2);
-    let child = start(&shell, &["repro", "latest-fail", "--tries", "1000"]);
-    let runs = || {
-        let dir = shell.path().join("runs/index.jsonl");
-        std::fs::read_to_string(dir).map_or(0, |text| text.lines().count())
-    };
-    let before = runs();
-    assert!(support::eventually(PATIENCE, || runs() > before));
-    signal(&child, "-TERM");
-    finish(child).code(143);
-    nothing_left(&shell);
-}
-
-#[test]
 fn compare_exits_with_1_if_a_gate_is_exceeded_and_with_0_otherwise() {
     let shell = Shell::new();
     // Create the records of two runs. In the second run, calls take ten times as long. The records are written by the test, so
@@ -305,84 +267,127 @@ fn compare_exits_with_1_if_a_gate_is_exceeded_and_with_0_otherwise() {
     gate("-1", "-9").code(2);
 }
 
-#[test]
-#[ignore = "long"]
-fn after_a_panic_schism_heals_writes_a_dump_and_exits_with_70() {
-    let shell = Shell::new();
-    let mut command = shell.command(&[&LONG[..], &["--json"]].concat());
-    // `SCHISM_PROPERTY_PANIC` makes schism panic at the named point. With `workload`, the thread that records calls panics while a
-    // fault is in force.
-    let said = command.env("SCHISM_PROPERTY_PANIC", "workload").output();
-    let said = support::ended(said.expect("it starts")).code(70);
-    let said = said.says("bug in schism").says("details are in ");
-    let dump = said.err.split("details are in ").nth(1).expect("a path");
-    let dump = std::fs::read_to_string(dump.lines().next().expect("a line")).expect("a dump");
-    for part in [
-        "wants a panic at workload",
-        "schism-recorder",
-        "\"--json\"",
-        "src/process/bug_report.rs",
-    ] {
-        assert!(dump.contains(part), "{part}\n{dump}");
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn repro_uses_the_same_exit_codes_as_run() {
+        let shell = Shell::new();
+        stale(&shell).code(1);
+        shell
+            .schism(&["repro", "latest", "--tries", "5", "--first"])
+            .code(1)
+            .says("reproduced");
+        // The store in this configuration keeps its promise, so the violation cannot be reproduced.
+        let yaml =
+            "version: 1\ntarget: { adapter: embedded }\nfaults: [pause]\nrun: { time: 2s }\n";
+        shell.write("calm.yaml", yaml);
+        shell
+            .schism(&[
+                "repro",
+                "calm.yaml",
+                "--tries",
+                "1",
+                "--class",
+                "stale-read",
+            ])
+            .code(3)
+            .says("not reproduced")
+            .says("does not prove that the violation is gone");
+        shell.schism(&["repro", "nosuch", "--tries", "1"]).code(2);
+        let child = start(&shell, &["repro", "latest-fail", "--tries", "1000"]);
+        let runs = || {
+            let dir = shell.path().join("runs/index.jsonl");
+            std::fs::read_to_string(dir).map_or(0, |text| text.lines().count())
+        };
+        let before = runs();
+        assert!(support::eventually(PATIENCE, || runs() > before));
+        signal(&child, "-TERM");
+        finish(child).code(143);
+        nothing_left(&shell);
     }
-    let faults = file(&shell, "faults.jsonl");
-    assert!(
-        faults.contains("\"inject\"") && faults.contains("\"heal-verify\""),
-        "{faults}"
-    );
-    let sealed = verdict(&shell);
-    assert_eq!(
-        (&sealed["verdict"], &sealed["exit_code"]),
-        (&"error".into(), &70.into())
-    );
-    let last: serde_json::Value =
-        serde_json::from_str(said.out.lines().last().expect("a line")).expect("JSON");
-    assert_eq!(
-        (&last["type"], &last["verdict"]),
-        (&"verdict".into(), &"error".into())
-    );
-    assert!(file(&shell, "junit.xml").contains("<error type=\"bug\""));
-    nothing_left(&shell);
 
-    // If a violation was found before the panic, the exit code still reports the violation.
-    let mut command = shell.command(&[&STALE[..], &["--time", "4s"]].concat());
-    let said = command.env("SCHISM_PROPERTY_PANIC", "report.html").output();
-    support::ended(said.expect("it starts"))
-        .code(1)
-        .says("report.html could not be written because of a bug; the verdict is not affected");
-    assert_eq!(verdict(&shell)["verdict"], "fail");
-    assert!(!shell.path().join("runs/latest/report.html").exists());
-    assert!(
-        file(&shell, "summary.md").contains("FAIL"),
-        "the other reports must still be written"
-    );
+    #[test]
+    #[ignore = "long"]
+    fn after_a_panic_schism_heals_writes_a_dump_and_exits_with_70() {
+        let shell = Shell::new();
+        let mut command = shell.command(&[&LONG[..], &["--json"]].concat());
+        // `SCHISM_PROPERTY_PANIC` makes schism panic at the named point. With `workload`, the thread that records calls panics while a
+        // fault is in force.
+        let said = command.env("SCHISM_PROPERTY_PANIC", "workload").output();
+        let said = support::ended(said.expect("it starts")).code(70);
+        let said = said.says("bug in schism").says("details are in ");
+        let dump = said.err.split("details are in ").nth(1).expect("a path");
+        let dump = std::fs::read_to_string(dump.lines().next().expect("a line")).expect("a dump");
+        for part in [
+            "wants a panic at workload",
+            "schism-recorder",
+            "\"--json\"",
+            "src/process/bug_report.rs",
+        ] {
+            assert!(dump.contains(part), "{part}\n{dump}");
+        }
+        let faults = file(&shell, "faults.jsonl");
+        assert!(
+            faults.contains("\"inject\"") && faults.contains("\"heal-verify\""),
+            "{faults}"
+        );
+        let sealed = verdict(&shell);
+        assert_eq!(
+            (&sealed["verdict"], &sealed["exit_code"]),
+            (&"error".into(), &70.into())
+        );
+        let last: serde_json::Value =
+            serde_json::from_str(said.out.lines().last().expect("a line")).expect("JSON");
+        assert_eq!(
+            (&last["type"], &last["verdict"]),
+            (&"verdict".into(), &"error".into())
+        );
+        assert!(file(&shell, "junit.xml").contains("<error type=\"bug\""));
+        nothing_left(&shell);
 
-    // A panic in a checker is a bug in schism, too. The recorded run can be judged again.
-    let calm = [
-        "run",
-        "embedded",
-        "--faults",
-        "none",
-        "--time",
-        "1s",
-        "--progress",
-        "none",
-    ];
-    let said = shell
-        .command(&calm)
-        .env("SCHISM_PROPERTY_PANIC", "check")
-        .output();
-    support::ended(said.expect("it starts")).code(70);
-    nothing_left(&shell);
-    shell.schism(&["check", "latest"]).code(0).says("PASS");
+        // If a violation was found before the panic, the exit code still reports the violation.
+        let mut command = shell.command(&[&STALE[..], &UNTIL_FOUND].concat());
+        let said = command.env("SCHISM_PROPERTY_PANIC", "report.html").output();
+        support::ended(said.expect("it starts"))
+            .code(1)
+            .says("report.html could not be written because of a bug; the verdict is not affected");
+        assert_eq!(verdict(&shell)["verdict"], "fail");
+        assert!(!shell.path().join("runs/latest/report.html").exists());
+        assert!(
+            file(&shell, "summary.md").contains("FAIL"),
+            "the other reports must still be written"
+        );
 
-    // If a panic prevents `summary.md` from being written, the verdict is still a pass. But the exit code reports the bug.
-    let said = shell
-        .command(&calm)
-        .env("SCHISM_PROPERTY_PANIC", "summary.md")
-        .output();
-    support::ended(said.expect("it starts"))
-        .code(70)
-        .says("PASS");
-    assert_eq!(verdict(&shell)["verdict"], "pass");
+        // A panic in a checker is a bug in schism, too. The recorded run can be judged again.
+        let calm = [
+            "run",
+            "embedded",
+            "--faults",
+            "none",
+            "--time",
+            "1s",
+            "--progress",
+            "none",
+        ];
+        let said = shell
+            .command(&calm)
+            .env("SCHISM_PROPERTY_PANIC", "check")
+            .output();
+        support::ended(said.expect("it starts")).code(70);
+        nothing_left(&shell);
+        shell.schism(&["check", "latest"]).code(0).says("PASS");
+
+        // If a panic prevents `summary.md` from being written, the verdict is still a pass. But the exit code reports the bug.
+        let said = shell
+            .command(&calm)
+            .env("SCHISM_PROPERTY_PANIC", "summary.md")
+            .output();
+        support::ended(said.expect("it starts"))
+            .code(70)
+            .says("PASS");
+        assert_eq!(verdict(&shell)["verdict"], "pass");
+    }
 }

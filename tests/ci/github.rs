@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use super::{NOTHING, STALE, Shell, support};
+use super::{NOTHING, STALE, Shell, UNTIL_FOUND, support};
 
 /// Returns a schism command with the environment of a GitHub Actions step. The summary file already contains text from another
 /// step, and the outputs file is empty.
@@ -30,7 +30,7 @@ fn a_failing_step_is_annotated_summed_up_and_has_outputs() {
     shell.write(
         "nightly.yaml",
         "version: 1\n\ntarget: { adapter: embedded, mode: quorum, read_quorum: 1, write_quorum: 1 }\n\
-         faults: [partition]\nrun: { time: 4s, op_timeout: 1s }\n",
+         faults: [partition]\nrun: { time: 120s, fail_fast: true, op_timeout: 1s }\n",
     );
     let said = step(&shell, &["run", "nightly.yaml", "--progress", "lines"]).output();
     let said = support::ended(said.expect("it starts")).code(1);
@@ -176,7 +176,7 @@ fn secrets_are_masked_before_any_other_output_and_only_on_a_runner() {
 #[test]
 fn a_run_on_github_says_nothing_on_standard_output_but_json() {
     let shell = Shell::new();
-    let said = step(&shell, &[&STALE[..], &["--time", "3s", "--json"]].concat()).output();
+    let said = step(&shell, &[&STALE[..], &UNTIL_FOUND, &["--json"]].concat()).output();
     let said = support::ended(said.expect("it starts"));
     for line in said.out.lines() {
         assert!(

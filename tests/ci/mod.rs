@@ -8,26 +8,29 @@ mod events;
 mod exits;
 mod github;
 mod job;
-mod nightly;
-mod packages;
 use crate::support::schemas;
 mod screens;
+mod workflow;
 use std::{
     process::{Child, Stdio},
     time::Duration,
 };
 
 use serde_json::Value;
-use support::{Ended, NOTHING, STALE, Shell, ended, eventually};
+use support::{Ended, NOTHING, STALE, Shell, UNTIL_FOUND, ended, eventually};
 
 use crate::support;
 
-/// A run that continues until a test ends it. Now and then, its nodes are paused.
-const LONG: [&str; 8] = [
+/// A run that continues until a test ends it. A node is paused from the start.
+const LONG: [&str; 12] = [
     "run",
     "embedded",
     "--faults",
     "pause",
+    "--set",
+    "schedule.script=[{ at: 500ms, inject: pause, for: 100s }]",
+    "--op-timeout",
+    "1s",
     "--time",
     "120s",
     "--progress",
@@ -37,7 +40,7 @@ const LONG: [&str; 8] = [
 const PATIENCE: Duration = Duration::from_secs(60);
 
 fn stale(shell: &Shell) -> Ended {
-    shell.schism(&[&STALE[..], &["--time", "4s"]].concat())
+    shell.schism(&[&STALE[..], &UNTIL_FOUND].concat())
 }
 
 fn file(shell: &Shell, name: &str) -> String {
@@ -104,4 +107,8 @@ fn nothing_left(shell: &Shell) {
         .filter(|name| name.to_string_lossy().starts_with("schism-"))
         .collect();
     assert!(left.is_empty(), "{left:?}");
+}
+
+mod nightly {
+    mod packages;
 }

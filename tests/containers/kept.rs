@@ -25,8 +25,10 @@ pub(crate) fn serializable_reads_are_stale_in_containers_too(members: &Members) 
         "--faults",
         "partition",
         "--time",
-        "20s",
+        "120s",
         "--fail-fast",
+        "--set",
+        "faults.partition={ every: 3s, for: 2s }",
     ];
     let found = members.schism(&[&RUN[..], &stale].concat());
     found.code(1).says("FAIL");

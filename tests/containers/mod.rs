@@ -27,16 +27,18 @@ const COMPOSE: &str = concat!(
     "/examples/containers/docker-compose.yml"
 );
 
-/// Runs all Docker tests in the private engine. They run one after the other, because their containers use the same ports.
 #[test]
 #[ignore = "runs beside the private engine"]
-fn inside_the_private_engine() {
-    // `apart.sh` sets this variable. Anywhere else, the tests would use the machine's own engine.
-    let private = std::env::var("GROUP").is_ok_and(|group| group.starts_with("schism-test-"));
-    assert!(
-        private,
-        "only containers_are_nodes_and_nothing_is_left_of_them can run this test"
-    );
+fn one_run_inside_the_private_engine() {
+    let members = Members::new();
+    members.does("docker-compose", &["up", "-d"]);
+    kept::serializable_reads_are_stale_in_containers_too(&members);
+}
+
+/// Runs the other Docker tests. They run one after the other, because their containers use the same ports.
+#[test]
+#[ignore = "runs beside the private engine"]
+fn the_rest_inside_the_private_engine() {
     let members = Members::new();
     timed("strikes", || {
         strikes::every_fault_hits_its_container_alone_and_heals(&members)
@@ -45,9 +47,6 @@ fn inside_the_private_engine() {
         members::the_members_are_found_behind_a_proxy(&members)
     });
     members.does("docker-compose", &["up", "-d"]);
-    timed("stale", || {
-        kept::serializable_reads_are_stale_in_containers_too(&members)
-    });
     timed("aborted", || {
         kept::a_container_that_aborts_fails_the_run(&members)
     });
@@ -62,10 +61,14 @@ fn inside_the_private_engine() {
     });
 }
 
-/// Starts the private engine, and runs the test above in it.
 #[test]
 #[ignore = "needs root, sshd, nft, Docker, docker-compose and etcd"]
-fn containers_are_nodes_and_nothing_is_left_of_them() {
+fn containers_are_nodes_of_a_run() {
+    with_private_engine("containers::one_run_inside_the_private_engine");
+}
+
+/// Starts the private engine, and runs one of the tests above in it.
+fn with_private_engine(test: &str) {
     let _alone = root::alone(&["dockerd", "docker", "docker-compose", "etcd"]);
     let shell = Shell::new();
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/containers/engine.sh");
@@ -74,12 +77,7 @@ fn containers_are_nodes_and_nothing_is_left_of_them() {
         .arg(script)
         .arg(shell.path())
         .arg(tests)
-        .args([
-            "--ignored",
-            "--exact",
-            "containers::inside_the_private_engine",
-            "--nocapture",
-        ])
+        .args(["--ignored", "--exact", test, "--nocapture"])
         .status()
         .expect("sh starts");
     assert!(ended.success(), "the tests in the private engine failed");
@@ -94,6 +92,9 @@ struct Members {
 impl Members {
     /// Creates a folder with the cluster's Compose file, but does not start the containers.
     fn new() -> Self {
+        // `apart.sh` sets this variable. Anywhere else, the tests would use the machine's own engine.
+        let private = std::env::var("GROUP").is_ok_and(|group| group.starts_with("schism-test-"));
+        assert!(private, "only `with_private_engine` can run this test");
         let shell = Shell::new();
         fs::copy(COMPOSE, shell.path().join("docker-compose.yml")).expect("the example");
         Self { shell }
@@ -170,4 +171,12 @@ fn timed(name: &str, part: impl FnOnce()) {
     let began = Instant::now();
     part();
     eprintln!("{name}: {:.1} s", began.elapsed().as_secs_f64());
+}
+
+mod nightly {
+    #[test]
+    #[ignore = "needs root, sshd, nft, Docker, docker-compose and etcd"]
+    fn containers_are_nodes_and_nothing_is_left_of_them() {
+        super::with_private_engine("containers::the_rest_inside_the_private_engine");
+    }
 }

@@ -75,47 +75,6 @@ schedule:
 
 #[test]
 #[ignore = "needs etcd"]
-fn faults_on_pods_are_seen_to_take_effect_and_to_heal() {
-    needs(&["etcd"]);
-    let _alone = lock_addresses();
-    let pods = Pods::new();
-    let _members = Members::start(pods.shell.path());
-    pods.shell.write("faults.yaml", FAULTS);
-    let run = ["run", "faults.yaml", "--progress", "none"];
-    pods.schism(&run)
-        .code(0)
-        .says("PASS")
-        .says("each pod gets a container with the image lab/tools");
-    assert!(
-        pods.read("faults.jsonl")
-            .contains("kill by deleting the pod etcd-1")
-    );
-    for (kind, times) in [("partition", 2), ("kill", 1)] {
-        let steps = pods.steps(kind);
-        let names: Vec<&str> = steps.iter().map(|(step, ..)| &step[..]).collect();
-        let all = ["plan", "inject", "verify", "heal", "heal-verify"];
-        assert_eq!(names, all.repeat(times), "{steps:#?}");
-        assert!(steps.iter().all(|(_, ok, _)| *ok), "{steps:#?}");
-    }
-    assert!(
-        pods.read("nodes/etcd-0/container.log")
-            .contains("ready to serve client requests")
-    );
-
-    // Simulate a network that accepts the rules of a partition, but still delivers all packets.
-    let pods = pods.with("ignores-cuts", "");
-    pods.schism(&run).code(0);
-    let steps = pods.steps("partition");
-    let verify = steps.iter().find(|(step, ..)| step == "verify");
-    let (_, took_effect, detail) = verify.expect("the partition has a verify step");
-    assert!(
-        !took_effect && detail.contains("probes crossed"),
-        "{detail}"
-    );
-}
-
-#[test]
-#[ignore = "needs etcd"]
 fn a_container_that_aborts_in_a_pod_fails_the_run() {
     needs(&["etcd"]);
     let _alone = lock_addresses();
@@ -202,4 +161,50 @@ fn all_processes_of_one_container_are_stopped_and_continue() {
     .is_ok()));
     entered.expect("root may move processes");
     assert_eq!(seen, [true; 3]);
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs etcd"]
+    fn faults_on_pods_are_seen_to_take_effect_and_to_heal() {
+        needs(&["etcd"]);
+        let _alone = lock_addresses();
+        let pods = Pods::new();
+        let _members = Members::start(pods.shell.path());
+        pods.shell.write("faults.yaml", FAULTS);
+        let run = ["run", "faults.yaml", "--progress", "none"];
+        pods.schism(&run)
+            .code(0)
+            .says("PASS")
+            .says("each pod gets a container with the image lab/tools");
+        assert!(
+            pods.read("faults.jsonl")
+                .contains("kill by deleting the pod etcd-1")
+        );
+        for (kind, times) in [("partition", 2), ("kill", 1)] {
+            let steps = pods.steps(kind);
+            let names: Vec<&str> = steps.iter().map(|(step, ..)| &step[..]).collect();
+            let all = ["plan", "inject", "verify", "heal", "heal-verify"];
+            assert_eq!(names, all.repeat(times), "{steps:#?}");
+            assert!(steps.iter().all(|(_, ok, _)| *ok), "{steps:#?}");
+        }
+        assert!(
+            pods.read("nodes/etcd-0/container.log")
+                .contains("ready to serve client requests")
+        );
+
+        // Simulate a network that accepts the rules of a partition, but still delivers all packets.
+        let pods = pods.with("ignores-cuts", "");
+        pods.schism(&run).code(0);
+        let steps = pods.steps("partition");
+        let verify = steps.iter().find(|(step, ..)| step == "verify");
+        let (_, took_effect, detail) = verify.expect("the partition has a verify step");
+        assert!(
+            !took_effect && detail.contains("probes crossed"),
+            "{detail}"
+        );
+    }
 }

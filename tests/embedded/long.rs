@@ -32,52 +32,6 @@ fn checked(shell: &Shell) -> serde_json::Value {
 
 #[test]
 #[ignore = "long"]
-fn a_long_run_of_each_workload_has_the_verdict_and_the_counts_of_its_whole_history() {
-    for workload in [
-        "register",
-        "list-append",
-        "set-full",
-        "bank",
-        "queue",
-        "log",
-    ] {
-        let shell = Shell::new();
-        let run = [
-            "run",
-            "embedded",
-            "--workload",
-            workload,
-            "--faults",
-            "none",
-            "--time",
-            "2s",
-            "--rate",
-            "200/s",
-        ];
-        shell
-            .judged(&[&run[..], &LONG].concat())
-            .code(0)
-            .says("checked in stretches");
-        assert!(!journal(&shell).with_extension("").exists());
-        shell
-            .schism(&["check", "latest"])
-            .code(0)
-            .says("checked in stretches");
-        let long = verdict(&shell);
-        fs::remove_file(shell.path().join("runs/latest/speed.json")).unwrap();
-        unpack(&shell);
-        let whole = checked(&shell);
-        assert!(long["ops"].is_object(), "{long}");
-        assert_eq!(
-            (&long["verdict"], &long["ops"]),
-            (&whole["verdict"], &whole["ops"]),
-            "{workload}"
-        );
-    }
-}
-
-#[test]
-#[ignore = "long"]
 fn a_violation_in_a_long_run_has_its_proof_and_every_command_reads_the_run() {
     let shell = Shell::new();
     shell
@@ -171,4 +125,55 @@ fn a_dry_run_estimates_memory_and_disk() {
     assert!(plan(&[]).contains(" MB of memory"));
     assert!(plan(&["--workload", "counter"]).contains(" GB of memory"));
     assert!(plan(&["--rate", "unlimited"]).contains("depend on the speed"));
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn a_long_run_of_each_workload_has_the_verdict_and_the_counts_of_its_whole_history() {
+        for workload in [
+            "register",
+            "list-append",
+            "set-full",
+            "bank",
+            "queue",
+            "log",
+        ] {
+            let shell = Shell::new();
+            let run = [
+                "run",
+                "embedded",
+                "--workload",
+                workload,
+                "--faults",
+                "none",
+                "--time",
+                "2s",
+                "--rate",
+                "200/s",
+            ];
+            shell
+                .judged(&[&run[..], &LONG].concat())
+                .code(0)
+                .says("checked in stretches");
+            assert!(!journal(&shell).with_extension("").exists());
+            shell
+                .schism(&["check", "latest"])
+                .code(0)
+                .says("checked in stretches");
+            let long = verdict(&shell);
+            fs::remove_file(shell.path().join("runs/latest/speed.json")).unwrap();
+            unpack(&shell);
+            let whole = checked(&shell);
+            assert!(long["ops"].is_object(), "{long}");
+            assert_eq!(
+                (&long["verdict"], &long["ops"]),
+                (&whole["verdict"], &whole["ops"]),
+                "{workload}"
+            );
+        }
+    }
 }

@@ -1,11 +1,8 @@
 //! Tests whole runs against the embedded store, a small database that is built into schism. Its nodes are real processes on the
 //! loopback interface, and need no root.
 
-mod again;
-mod demo;
 mod hunt;
 mod long;
-mod modes;
 use crate::support;
 mod workloads;
 
@@ -311,92 +308,101 @@ fn a_crashed_node_is_reported_and_restarted_for_the_final_reads() {
     assert!(last.contains("\"n2\""), "n2 is read at the end");
 }
 
-#[test]
-#[ignore = "long"]
-fn the_same_seed_produces_the_same_calls() {
-    let first = |seed: &str| {
-        let shell = Shell::new();
-        let args = [
-            "run",
-            "embedded",
-            "--faults",
-            "none",
-            "--time",
-            "2s",
-            "--rate",
-            "50/s",
-            "--concurrency",
-            "1",
-        ];
-        shell
-            .schism(&[&args[..], &["--seed", seed]].concat())
-            .says(seed);
-        let read = |name: &str| {
-            std::fs::read_to_string(shell.path().join("runs/latest").join(name)).expect("written")
-        };
-        let meta: serde_json::Value = serde_json::from_str(&read("meta.json")).expect("JSON");
-        let until = meta["phases"]["workload"]["until"]
-            .as_u64()
-            .expect("a time");
-        let text = read("history.jsonl");
-        let calls = text
-            .lines()
-            .map(|l| serde_json::from_str::<serde_json::Value>(l).expect("JSON"));
-        // Compare only the first calls. Both the total number of calls and the final reads depend on the speed of the machine.
-        let calls = calls
-            .filter(|e| e["type"] == "invoke" && e["f"] != "cas")
-            .filter(|e| e["time"].as_u64().is_some_and(|t| t < until))
-            .take(20);
-        let calls: Vec<_> = calls.map(|e| format!("{} {}", e["f"], e["key"])).collect();
-        assert!(calls.len() >= 5, "{calls:?}");
-        calls
-    };
-    let (one, again, other) = (first("0x5eed"), first("0x5eed"), first("0xfeed"));
-    let both = one.len().min(again.len());
-    assert_eq!(one[..both], again[..both]);
-    let both = one.len().min(other.len());
-    assert_ne!(one[..both], other[..both]);
-}
+mod nightly {
+    mod again;
+    mod demo;
+    mod modes;
 
-#[test]
-#[ignore = "long"]
-fn slow_faults_cause_no_stall_warning_and_skipped_faults_are_listed_in_one_line() {
-    let shell = Shell::new();
-    std::fs::write(
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn the_same_seed_produces_the_same_calls() {
+        let first = |seed: &str| {
+            let shell = Shell::new();
+            let args = [
+                "run",
+                "embedded",
+                "--faults",
+                "none",
+                "--time",
+                "2s",
+                "--rate",
+                "50/s",
+                "--concurrency",
+                "1",
+            ];
+            shell
+                .schism(&[&args[..], &["--seed", seed]].concat())
+                .says(seed);
+            let read = |name: &str| {
+                std::fs::read_to_string(shell.path().join("runs/latest").join(name))
+                    .expect("written")
+            };
+            let meta: serde_json::Value = serde_json::from_str(&read("meta.json")).expect("JSON");
+            let until = meta["phases"]["workload"]["until"]
+                .as_u64()
+                .expect("a time");
+            let text = read("history.jsonl");
+            let calls = text
+                .lines()
+                .map(|l| serde_json::from_str::<serde_json::Value>(l).expect("JSON"));
+            // Compare only the first calls. Both the total number of calls and the final reads depend on the speed of the machine.
+            let calls = calls
+                .filter(|e| e["type"] == "invoke" && e["f"] != "cas")
+                .filter(|e| e["time"].as_u64().is_some_and(|t| t < until))
+                .take(20);
+            let calls: Vec<_> = calls.map(|e| format!("{} {}", e["f"], e["key"])).collect();
+            assert!(calls.len() >= 5, "{calls:?}");
+            calls
+        };
+        let (one, again, other) = (first("0x5eed"), first("0x5eed"), first("0xfeed"));
+        let both = one.len().min(again.len());
+        assert_eq!(one[..both], again[..both]);
+        let both = one.len().min(other.len());
+        assert_ne!(one[..both], other[..both]);
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn slow_faults_cause_no_stall_warning_and_skipped_faults_are_listed_in_one_line() {
+        let shell = Shell::new();
+        std::fs::write(
         shell.path().join("schism.yaml"),
         "schedule:\n  script:\n    - { at: 1s, inject: kill@n1 }\n    - { at: 2s, inject: clock@n1 }\n",
     )
     .expect("it can be written");
-    // The first fault kills n1, and the second one changes the clock of n1. Schism cannot check the clock of a killed node, so
-    // the attempt to heal the second fault runs into its timeout. Schism prints a warning if client calls stall for that long.
-    // Here schism is only waiting for a fault to be healed, so the warning must not appear.
-    let args = ["run", "schism.yaml", "--mode", "quorum", "--time", "11s"];
-    let ran = shell.schism(&args);
-    let orders = std::fs::read_to_string(shell.path().join("runs/latest/orders.jsonl"));
-    let text = orders.expect("orders were given");
-    let clocks = text.matches("\"clock\"").count();
-    assert!(clocks > 0, "no clock fault was ordered: {text}");
-    assert!(!ran.err.contains("no call has ended"), "{}", ran.err);
+        // The first fault kills n1, and the second one changes the clock of n1. Schism cannot check the clock of a killed node, so
+        // the attempt to heal the second fault runs into its timeout. Schism prints a warning if client calls stall for that long.
+        // Here schism is only waiting for a fault to be healed, so the warning must not appear.
+        let args = ["run", "schism.yaml", "--mode", "quorum", "--time", "11s"];
+        let ran = shell.schism(&args);
+        let orders = std::fs::read_to_string(shell.path().join("runs/latest/orders.jsonl"));
+        let text = orders.expect("orders were given");
+        let clocks = text.matches("\"clock\"").count();
+        assert!(clocks > 0, "no clock fault was ordered: {text}");
+        assert!(!ran.err.contains("no call has ended"), "{}", ran.err);
 
-    std::fs::remove_file(shell.path().join("schism.yaml")).expect("it is there");
-    let ran = shell.schism(&["run", "embedded", "--faults", "all", "--time", "4s"]);
-    let left_out: Vec<&str> = ran
-        .err
-        .lines()
-        .filter(|line| line.contains("not possible here"))
-        .collect();
-    assert_eq!(left_out.len(), 1, "{}", ran.err);
-    for (word, there) in [
-        ("membership", true),
-        ("terminate", false),
-        ("packets", false),
-    ] {
-        assert_eq!(left_out[0].contains(word), there, "{}", left_out[0]);
+        std::fs::remove_file(shell.path().join("schism.yaml")).expect("it is there");
+        let ran = shell.schism(&["run", "embedded", "--faults", "all", "--time", "4s"]);
+        let left_out: Vec<&str> = ran
+            .err
+            .lines()
+            .filter(|line| line.contains("not possible here"))
+            .collect();
+        assert_eq!(left_out.len(), 1, "{}", ran.err);
+        for (word, there) in [
+            ("membership", true),
+            ("terminate", false),
+            ("packets", false),
+        ] {
+            assert_eq!(left_out[0].contains(word), there, "{}", left_out[0]);
+        }
+        let log = std::fs::read_to_string(shell.path().join("runs/latest/log.txt"));
+        let log = log.expect("a log");
+        assert!(
+            log.contains("skipped: membership: members of embedded cannot leave and join"),
+            "{log}"
+        );
     }
-    let log = std::fs::read_to_string(shell.path().join("runs/latest/log.txt"));
-    let log = log.expect("a log");
-    assert!(
-        log.contains("skipped: membership: members of embedded cannot leave and join"),
-        "{log}"
-    );
 }

@@ -71,51 +71,12 @@ macro_rules! passes {
 
 passes! {
     list_append_passes: "list-append",
-    rw_register_passes: "rw-register",
-    bank_passes: "bank",
-    set_passes: "set",
-    counter_passes: "counter",
-    unique_ids_pass: "unique-ids",
-    queue_passes: "queue",
-    log_passes: "log",
-}
-
-#[test]
-#[ignore = "long"]
-fn money_vanishes_or_appears_on_a_quorum() {
-    quorum("bank", "the total is not constant [wrong-total]");
 }
 
 #[test]
 #[ignore = "long"]
 fn elements_of_sets_are_lost_on_a_quorum() {
     quorum("set", "lost element");
-}
-
-#[test]
-#[ignore = "long"]
-fn additions_to_counters_are_lost_on_a_quorum() {
-    quorum("counter", "it must have been at least");
-}
-
-#[test]
-#[ignore = "long"]
-fn a_lock_protects_a_resource_only_with_fencing_tokens() {
-    let shell = Shell::new();
-    // No fault is necessary, because in this workload a few clients pause while they have a lock.
-    let args = ["run", "embedded", "--workload", "lock", "--faults", "none"];
-    let fenced = ["--time", "12s", "--set", "workloads.lock.fenced=true"];
-    shell
-        .schism(&[&args[..], &fenced].concat())
-        .code(0)
-        .says("PASS");
-    // With `--fail-fast`, the run stops at the first violation, so the long time limit does not slow the test down.
-    let unfenced = ["--time", "90s", "--fail-fast", "--set"];
-    let how = ["workloads.lock.fenced=false"];
-    shell
-        .schism(&[&args[..], &unfenced, &how].concat())
-        .code(1)
-        .says("two clients wrote under one lock");
 }
 
 #[test]
@@ -165,4 +126,51 @@ fn fail_fast_stops_at_a_violation_and_repro_reproduces_it() {
         .code(1)
         .says("reproduced: ")
         .says("wrong-total in ");
+}
+
+mod nightly {
+
+    use super::*;
+
+    passes! {
+        rw_register_passes: "rw-register",
+        bank_passes: "bank",
+        set_passes: "set",
+        counter_passes: "counter",
+        unique_ids_pass: "unique-ids",
+        queue_passes: "queue",
+        log_passes: "log",
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn money_vanishes_or_appears_on_a_quorum() {
+        quorum("bank", "the total is not constant [wrong-total]");
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn additions_to_counters_are_lost_on_a_quorum() {
+        quorum("counter", "it must have been at least");
+    }
+
+    #[test]
+    #[ignore = "long"]
+    fn a_lock_protects_a_resource_only_with_fencing_tokens() {
+        let shell = Shell::new();
+        // No fault is necessary, because in this workload a few clients pause while they have a lock.
+        let args = ["run", "embedded", "--workload", "lock", "--faults", "none"];
+        let fenced = ["--time", "12s", "--set", "workloads.lock.fenced=true"];
+        shell
+            .schism(&[&args[..], &fenced].concat())
+            .code(0)
+            .says("PASS");
+        // With `--fail-fast`, the run stops at the first violation, so the long time limit does not slow the test down.
+        let unfenced = ["--time", "90s", "--fail-fast", "--set"];
+        let how = ["workloads.lock.fenced=false"];
+        shell
+            .schism(&[&args[..], &unfenced, &how].concat())
+            .code(1)
+            .says("two clients wrote under one lock");
+    }
 }

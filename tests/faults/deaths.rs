@@ -106,74 +106,6 @@ fn possible(shell: &Shell, lab: &Lab<'_>) -> Vec<String> {
         .collect()
 }
 
-#[test]
-#[ignore = "needs root, sshd, nft and etcd"]
-fn under_each_fault_the_nodes_heal_within_the_lease() {
-    let _alone = root::alone(&["etcd"]);
-    let shell = Shell::new();
-    let lab = Lab::up(&shell, "deaths", "3");
-    let before = state(&lab);
-    let faults = possible(&shell, &lab);
-    assert!(faults.len() >= 3, "{faults:?}");
-    // The test of each fault takes a while. So by default, the test covers just the most common faults. It covers all faults if
-    // `SCHISM_PROPERTY_FAULT` is `all`. The variable may also list faults, separated by commas.
-    let only = std::env::var("SCHISM_PROPERTY_FAULT");
-    let only = only.as_deref().unwrap_or("partition,kill,pause");
-    let chosen: Vec<String> = match only {
-        "all" => faults.clone(),
-        listed => listed.split(',').map(str::to_owned).collect(),
-    };
-    for fault in chosen {
-        assert!(faults.contains(&fault), "{fault} is none of {faults:?}");
-        let run = start(&shell, &lab, &fault, "25s");
-        let record = shell.path().join("runs/latest/faults.jsonl");
-        let bites = || {
-            let text = std::fs::read_to_string(&record).unwrap_or_default();
-            let of_it = |line: &&str| line.contains(&format!("\"kind\":\"{fault}\""));
-            text.lines()
-                .filter(of_it)
-                .any(|line| line.contains("\"verify\"") && line.contains("\"ok\":true"))
-        };
-        let bitten = eventually(Duration::from_secs(90), bites);
-        kill(run);
-        assert!(
-            bitten,
-            "no probe confirmed that {fault} took effect: {:?}",
-            std::fs::read_to_string(&record)
-        );
-        heals_by_itself(&lab, &before, &fault);
-        shell.schism(&["heal"]).code(0);
-        assert_eq!(state(&lab), before, "after heal of {fault}");
-    }
-}
-
-#[test]
-#[ignore = "needs root, sshd, nft and etcd"]
-fn killed_at_any_moment_nothing_is_left_behind() {
-    let _alone = root::alone(&["etcd"]);
-    let kills: u64 = std::env::var("SCHISM_PROPERTY_KILLS")
-        .map(|n| n.parse().expect("SCHISM_PROPERTY_KILLS is a number"))
-        .unwrap_or(4);
-    // The test waits most of the time, so it uses several labs at once.
-    const LABS: u64 = 3;
-    let injected: usize = std::thread::scope(|scope| {
-        let labs: Vec<_> = (0..LABS)
-            .map(|lab| scope.spawn(move || kill_again_and_again(lab, kills.div_ceil(LABS))))
-            .collect();
-        labs.into_iter()
-            .map(|lab| {
-                lab.join()
-                    .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-            })
-            .sum()
-    });
-    println!("{injected} faults had been injected before {kills} kills");
-    assert!(
-        injected as u64 >= kills / 2,
-        "only {injected} faults were injected in {kills} killed runs"
-    );
-}
-
 /// Kills runs at random moments. Returns the total number of faults that the runs injected before they were killed.
 fn kill_again_and_again(seed: u64, kills: u64) -> usize {
     let shell = Shell::new();
@@ -213,74 +145,6 @@ printf '#!/bin/sh\necho run >/var/lib/foreign\necho pong\n' >/usr/lib/schism/sch
 chmod 755 /usr/lib/schism/schism
 "#;
 
-#[test]
-#[ignore = "needs root, sshd, nft and etcd"]
-fn a_program_that_was_sent_to_the_nodes_is_gone_whenever_schism_dies() {
-    let _alone = root::alone(&["etcd"]);
-    let shell = Shell::new();
-    let lab = Lab::up(&shell, "sent", "3");
-    for node in ["n1", "n2", "n3"] {
-        lab.ssh(node, &["sh", "-c", FOREIGN]);
-    }
-    let before = state(&lab);
-    let sent = |node: &str| lab.ssh(node, &["sh", "-c", "ls /var/tmp; true"]);
-    let all_sent = || {
-        ["n1", "n2", "n3"]
-            .iter()
-            .all(|n| sent(n).contains("schism-helper-"))
-    };
-
-    // Kill schism while it copies its program to the nodes. The run has not recorded any faults yet, so the only cleanup timer
-    // on a node is the one that removes the copy.
-    let run = start(&shell, &lab, "cpu", "60s");
-    assert!(eventually(Duration::from_secs(120), || sent("n1")
-        .contains("schism-helper-")));
-    kill(run);
-    heals_by_itself(&lab, &before, "a death while the program is sent");
-
-    // Kill schism while a fault is in force. By then, each node has a timer that belongs to the run, and this timer removes the
-    // copy.
-    let faulty = || {
-        let run = start(&shell, &lab, "cpu", "60s");
-        assert!(
-            eventually(Duration::from_secs(200), all_sent),
-            "nothing was sent"
-        );
-        let record = shell.path().join("runs/latest/faults.jsonl");
-        let injected = || {
-            let record = std::fs::read_to_string(&record).unwrap_or_default();
-            record.contains("\"step\":\"verify\"")
-        };
-        assert!(
-            eventually(Duration::from_secs(120), injected),
-            "no fault was injected"
-        );
-        kill(run);
-    };
-    faulty();
-    heals_by_itself(&lab, &before, "a death under a fault");
-    // The run's record on this machine does not say that the nodes have healed themselves, so `heal` heals the faults again. To
-    // do so, `heal` copies the program to the nodes once more. This new copy must be removed too.
-    shell.schism(&["heal"]).code(0);
-    heals_by_itself(&lab, &before, "a death under a fault and heal");
-    std::fs::remove_file(shell.path().join("runs/latest/faults.jsonl")).expect("file exists");
-
-    // This time, run `heal` right after the kill, before the nodes heal themselves. `heal` must remove the copy at once.
-    faulty();
-    assert!(all_sent(), "the program was removed before `heal` ran");
-    shell.schism(&["heal"]).code(0);
-    assert!(
-        !["n1", "n2", "n3"]
-            .iter()
-            .any(|n| sent(n).contains("schism-helper-"))
-    );
-    heals_by_itself(&lab, &before, "a death and heal");
-    for node in ["n1", "n2", "n3"] {
-        let ran = lab.ssh(node, &["sh", "-c", "cat /var/lib/foreign; true"]);
-        assert_eq!(ran, "", "a program that is not ours was run on {node}");
-    }
-}
-
 /// Each node has a timer that heals its faults when the lease expires. With disk faults, these timers start before the database
 /// does. The lease is too long to expire during this test, so only schism can end the timers.
 #[test]
@@ -300,4 +164,145 @@ fn a_run_that_fails_before_its_first_call_ends_its_timers() {
     let ledger = std::fs::read_to_string(shell.path().join("runs/latest/ledger.jsonl"));
     assert!(ledger.expect("a ledger").contains("fuse"), "{run:?}");
     assert_eq!(without_folder(&state(&lab)), before);
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn under_each_fault_the_nodes_heal_within_the_lease() {
+        let _alone = root::alone(&["etcd"]);
+        let shell = Shell::new();
+        let lab = Lab::up(&shell, "deaths", "3");
+        let before = state(&lab);
+        let faults = possible(&shell, &lab);
+        assert!(faults.len() >= 3, "{faults:?}");
+        // The test of each fault takes a while. So by default, the test covers just the most common faults. It covers all faults if
+        // `SCHISM_PROPERTY_FAULT` is `all`. The variable may also list faults, separated by commas.
+        let only = std::env::var("SCHISM_PROPERTY_FAULT");
+        let only = only.as_deref().unwrap_or("partition,kill,pause");
+        let chosen: Vec<String> = match only {
+            "all" => faults.clone(),
+            listed => listed.split(',').map(str::to_owned).collect(),
+        };
+        for fault in chosen {
+            assert!(faults.contains(&fault), "{fault} is none of {faults:?}");
+            let run = start(&shell, &lab, &fault, "25s");
+            let record = shell.path().join("runs/latest/faults.jsonl");
+            let bites = || {
+                let text = std::fs::read_to_string(&record).unwrap_or_default();
+                let of_it = |line: &&str| line.contains(&format!("\"kind\":\"{fault}\""));
+                text.lines()
+                    .filter(of_it)
+                    .any(|line| line.contains("\"verify\"") && line.contains("\"ok\":true"))
+            };
+            let bitten = eventually(Duration::from_secs(90), bites);
+            kill(run);
+            assert!(
+                bitten,
+                "no probe confirmed that {fault} took effect: {:?}",
+                std::fs::read_to_string(&record)
+            );
+            heals_by_itself(&lab, &before, &fault);
+            shell.schism(&["heal"]).code(0);
+            assert_eq!(state(&lab), before, "after heal of {fault}");
+        }
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn killed_at_any_moment_nothing_is_left_behind() {
+        let _alone = root::alone(&["etcd"]);
+        let kills: u64 = std::env::var("SCHISM_PROPERTY_KILLS")
+            .map(|n| n.parse().expect("SCHISM_PROPERTY_KILLS is a number"))
+            .unwrap_or(4);
+        // The test waits most of the time, so it uses several labs at once.
+        const LABS: u64 = 3;
+        let injected: usize = std::thread::scope(|scope| {
+            let labs: Vec<_> = (0..LABS)
+                .map(|lab| scope.spawn(move || kill_again_and_again(lab, kills.div_ceil(LABS))))
+                .collect();
+            labs.into_iter()
+                .map(|lab| {
+                    lab.join()
+                        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+                })
+                .sum()
+        });
+        println!("{injected} faults had been injected before {kills} kills");
+        assert!(
+            injected as u64 >= kills / 2,
+            "only {injected} faults were injected in {kills} killed runs"
+        );
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn a_program_that_was_sent_to_the_nodes_is_gone_whenever_schism_dies() {
+        let _alone = root::alone(&["etcd"]);
+        let shell = Shell::new();
+        let lab = Lab::up(&shell, "sent", "3");
+        for node in ["n1", "n2", "n3"] {
+            lab.ssh(node, &["sh", "-c", FOREIGN]);
+        }
+        let before = state(&lab);
+        let sent = |node: &str| lab.ssh(node, &["sh", "-c", "ls /var/tmp; true"]);
+        let all_sent = || {
+            ["n1", "n2", "n3"]
+                .iter()
+                .all(|n| sent(n).contains("schism-helper-"))
+        };
+
+        // Kill schism while it copies its program to the nodes. The run has not recorded any faults yet, so the only cleanup timer
+        // on a node is the one that removes the copy.
+        let run = start(&shell, &lab, "cpu", "60s");
+        assert!(eventually(Duration::from_secs(120), || sent("n1")
+            .contains("schism-helper-")));
+        kill(run);
+        heals_by_itself(&lab, &before, "a death while the program is sent");
+
+        // Kill schism while a fault is in force. By then, each node has a timer that belongs to the run, and this timer removes the
+        // copy.
+        let faulty = || {
+            let run = start(&shell, &lab, "cpu", "60s");
+            assert!(
+                eventually(Duration::from_secs(200), all_sent),
+                "nothing was sent"
+            );
+            let record = shell.path().join("runs/latest/faults.jsonl");
+            let injected = || {
+                let record = std::fs::read_to_string(&record).unwrap_or_default();
+                record.contains("\"step\":\"verify\"")
+            };
+            assert!(
+                eventually(Duration::from_secs(120), injected),
+                "no fault was injected"
+            );
+            kill(run);
+        };
+        faulty();
+        heals_by_itself(&lab, &before, "a death under a fault");
+        // The run's record on this machine does not say that the nodes have healed themselves, so `heal` heals the faults again. To
+        // do so, `heal` copies the program to the nodes once more. This new copy must be removed too.
+        shell.schism(&["heal"]).code(0);
+        heals_by_itself(&lab, &before, "a death under a fault and heal");
+        std::fs::remove_file(shell.path().join("runs/latest/faults.jsonl")).expect("file exists");
+
+        // This time, run `heal` right after the kill, before the nodes heal themselves. `heal` must remove the copy at once.
+        faulty();
+        assert!(all_sent(), "the program was removed before `heal` ran");
+        shell.schism(&["heal"]).code(0);
+        assert!(
+            !["n1", "n2", "n3"]
+                .iter()
+                .any(|n| sent(n).contains("schism-helper-"))
+        );
+        heals_by_itself(&lab, &before, "a death and heal");
+        for node in ["n1", "n2", "n3"] {
+            let ran = lab.ssh(node, &["sh", "-c", "cat /var/lib/foreign; true"]);
+            assert_eq!(ran, "", "a program that is not ours was run on {node}");
+        }
+    }
 }

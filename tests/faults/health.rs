@@ -103,77 +103,6 @@ fn a_chore_on_a_dead_node_does_not_count_its_exit_again() {
 
 #[test]
 #[ignore = "needs root, sshd, nft and python3"]
-fn a_node_that_does_not_restart_is_found_repeated_and_accepted() {
-    let _alone = root::alone(&["/usr/bin/python3"]);
-    let shell = Shell::new();
-    run(&shell, "refuses", KILL, &[])
-        .code(1)
-        .says("exit status 1")
-        .says("cannot read the journal");
-    assert_eq!(findings(&shell), ["no-restart"]);
-    shell
-        .schism(&["repro", "latest", "--tries", "1"])
-        .code(1)
-        .says("reproduced: no-restart");
-    shell.schism(&["accept", "latest/1"]).code(0);
-    run(&shell, "refuses", KILL, &[]).code(0).says("known");
-    root::assert_nothing_left(shell.path());
-}
-
-#[test]
-#[ignore = "needs root, sshd, nft and python3"]
-fn a_node_that_does_not_serve_fails_the_run_unless_the_user_or_a_lack_of_processors_excuses_it() {
-    let _alone = root::alone(&["/usr/bin/python3"]);
-    let shell = Shell::new();
-    run(&shell, "hangs", KILL, &[])
-        .code(1)
-        .says("waiting for a lock");
-    assert_eq!(findings(&shell), ["no-recovery"]);
-    let lenient = ["--set", "run.warn_only=all", "--on-unknown", "pass"];
-    run(&shell, "hangs", KILL, &lenient).code(0);
-    assert_eq!(findings(&shell), [""; 0]);
-    let busy = run(&shell, "starves", KILL, &["--on-unknown", "pass"]);
-    busy.code(0).says("machine/overloaded");
-    root::assert_nothing_left(shell.path());
-}
-
-#[test]
-#[ignore = "needs root, sshd, nft and python3"]
-fn stopping_on_a_full_disk_is_excused_and_a_lead_fails_only_on_request() {
-    let _alone = root::alone(&["/usr/bin/python3"]);
-    let shell = Shell::new();
-    run(&shell, "none", FULL, &[])
-        .code(0)
-        .says("warning: excused");
-    run(&shell, "complains", KILL, &[])
-        .code(0)
-        .says("warning: suspicious-log");
-    assert!(read(&shell, "report.html").contains("failed, going on"));
-    run(
-        &shell,
-        "complains",
-        KILL,
-        &["--set", "run.fail_on_leads=true"],
-    )
-    .code(1);
-    assert_eq!(findings(&shell), ["suspicious-log"]);
-    root::assert_nothing_left(shell.path());
-}
-
-#[test]
-#[ignore = "needs root, sshd, nft and python3"]
-fn a_finding_without_calls_is_shrunk() {
-    let _alone = root::alone(&["/usr/bin/python3"]);
-    let shell = Shell::new();
-    let script = format!("{{ at: 1s, inject: pause, for: 500ms }}, {KILL}");
-    run(&shell, "refuses", &script, &[]).code(1);
-    let shrunk = shell.schism(&["shrink", "latest/1", "--tries", "1"]);
-    shrunk.says("smallest: 1 fault").says("--class no-restart");
-    root::assert_nothing_left(shell.path());
-}
-
-#[test]
-#[ignore = "needs root, sshd, nft and python3"]
 fn a_full_disk_excuses_neither_a_segfault_nor_an_assertion_seconds_later() {
     let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
@@ -202,30 +131,107 @@ fn a_node_must_take_writes_again_and_is_restarted_first_if_it_stopped_by_design(
     root::assert_nothing_left(shell.path());
 }
 
-#[test]
-#[ignore = "needs root, sshd, nft and python3"]
-fn one_crash_does_not_reproduce_another() {
-    let _alone = root::alone(&["/usr/bin/python3"]);
-    let shell = Shell::new();
-    run(&shell, "panics-index", "", &["--fail-fast"]).code(1);
-    let first = shell.path().join("runs/latest").canonicalize();
-    let first = first.expect("a run").display().to_string();
-    let write = ["repro", &first, "--write", "again.yaml"];
-    shell.schism(&write).code(0);
-    let again = |command, what| shell.schism(&[command, what, "--tries", "1"]);
-    again("repro", &first).code(1).says("the index is broken");
+mod nightly {
 
-    // The first bug is mended, and the server now crashes for another reason.
-    let adapter = std::fs::read_to_string(shell.path().join("flawed.yaml"));
-    let adapter = adapter.expect("written");
-    shell.write(
-        "flawed.yaml",
-        &adapter.replace("panics-index", "panics-lock"),
-    );
-    for what in [first.as_str(), "again.yaml"] {
-        let ended = again("repro", what).code(3);
-        ended.says("but with “panic the lock is broken in process”");
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and python3"]
+    fn a_node_that_does_not_restart_is_found_repeated_and_accepted() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        run(&shell, "refuses", KILL, &[])
+            .code(1)
+            .says("exit status 1")
+            .says("cannot read the journal");
+        assert_eq!(findings(&shell), ["no-restart"]);
+        shell
+            .schism(&["repro", "latest", "--tries", "1"])
+            .code(1)
+            .says("reproduced: no-restart");
+        shell.schism(&["accept", "latest/1"]).code(0);
+        run(&shell, "refuses", KILL, &[]).code(0).says("known");
+        root::assert_nothing_left(shell.path());
     }
-    again("shrink", &first).code(3).says("nothing to shrink");
-    root::assert_nothing_left(shell.path());
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and python3"]
+    fn a_node_that_does_not_serve_fails_the_run_unless_the_user_or_a_lack_of_processors_excuses_it()
+    {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        run(&shell, "hangs", KILL, &[])
+            .code(1)
+            .says("waiting for a lock");
+        assert_eq!(findings(&shell), ["no-recovery"]);
+        let lenient = ["--set", "run.warn_only=all", "--on-unknown", "pass"];
+        run(&shell, "hangs", KILL, &lenient).code(0);
+        assert_eq!(findings(&shell), [""; 0]);
+        let busy = run(&shell, "starves", KILL, &["--on-unknown", "pass"]);
+        busy.code(0).says("machine/overloaded");
+        root::assert_nothing_left(shell.path());
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and python3"]
+    fn stopping_on_a_full_disk_is_excused_and_a_lead_fails_only_on_request() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        run(&shell, "none", FULL, &[])
+            .code(0)
+            .says("warning: excused");
+        run(&shell, "complains", KILL, &[])
+            .code(0)
+            .says("warning: suspicious-log");
+        assert!(read(&shell, "report.html").contains("failed, going on"));
+        run(
+            &shell,
+            "complains",
+            KILL,
+            &["--set", "run.fail_on_leads=true"],
+        )
+        .code(1);
+        assert_eq!(findings(&shell), ["suspicious-log"]);
+        root::assert_nothing_left(shell.path());
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and python3"]
+    fn a_finding_without_calls_is_shrunk() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        let script = format!("{{ at: 1s, inject: pause, for: 500ms }}, {KILL}");
+        run(&shell, "refuses", &script, &[]).code(1);
+        let shrunk = shell.schism(&["shrink", "latest/1", "--tries", "1"]);
+        shrunk.says("smallest: 1 fault").says("--class no-restart");
+        root::assert_nothing_left(shell.path());
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and python3"]
+    fn one_crash_does_not_reproduce_another() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        run(&shell, "panics-index", "", &["--fail-fast"]).code(1);
+        let first = shell.path().join("runs/latest").canonicalize();
+        let first = first.expect("a run").display().to_string();
+        let write = ["repro", &first, "--write", "again.yaml"];
+        shell.schism(&write).code(0);
+        let again = |command, what| shell.schism(&[command, what, "--tries", "1"]);
+        again("repro", &first).code(1).says("the index is broken");
+
+        // The first bug is mended, and the server now crashes for another reason.
+        let adapter = std::fs::read_to_string(shell.path().join("flawed.yaml"));
+        let adapter = adapter.expect("written");
+        shell.write(
+            "flawed.yaml",
+            &adapter.replace("panics-index", "panics-lock"),
+        );
+        for what in [first.as_str(), "again.yaml"] {
+            let ended = again("repro", what).code(3);
+            ended.says("but with “panic the lock is broken in process”");
+        }
+        again("shrink", &first).code(3).says("nothing to shrink");
+        root::assert_nothing_left(shell.path());
+    }
 }

@@ -130,13 +130,6 @@ fn with_library(world: &World<Postgres>, node: &str) -> usize {
     world.on(node, script).parse().expect("a number")
 }
 
-#[test]
-#[ignore = "needs root, sshd, nft, etcd, PostgreSQL and libfaketime"]
-fn a_database_started_with_libfaketime_shows_the_wrong_time() {
-    let _alone = root::alone(&["psql", "etcd"]);
-    apart(a_database_that_was_started_with_libfaketime_goes_by_a_wrong_clock_in_a_lab);
-}
-
 fn a_database_that_was_started_with_libfaketime_goes_by_a_wrong_clock_in_a_lab() {
     let mut world = World::of(
         "faketime",
@@ -248,4 +241,16 @@ fn a_program_in_go_is_refused(world: &World<Postgres>) {
         exit 0"#
     ));
     assert!(said.contains("is a Go program"), "{said}");
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, etcd, PostgreSQL and libfaketime"]
+    fn a_database_started_with_libfaketime_shows_the_wrong_time() {
+        let _alone = root::alone(&["psql", "etcd"]);
+        apart(a_database_that_was_started_with_libfaketime_goes_by_a_wrong_clock_in_a_lab);
+    }
 }

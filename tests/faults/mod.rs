@@ -160,20 +160,6 @@ fn a_killed_run_heals_by_itself_within_the_lease_and_heal_finishes_the_rest() {
 
 #[test]
 #[ignore = "needs root, sshd, nft and etcd"]
-fn heal_does_not_wait_for_the_lease() {
-    let _alone = root::alone(&["etcd"]);
-    let shell = Shell::new();
-    let lab = Lab::up(&shell, "heal", "3");
-    kill_during_a_fault(&shell, &lab.name, "partition");
-    let gc = || shell.schism(&["gc", "--keep", "0", "--yes"]).code(0);
-    gc().says("is not healed").says("0 of 1 runs");
-    shell.schism(&["heal"]).code(0).says("partition");
-    assert!(!tables(&lab).contains("schism"), "{}", tables(&lab));
-    gc().says("1 of 1 runs");
-}
-
-#[test]
-#[ignore = "needs root, sshd, nft and etcd"]
 fn killing_a_run_removes_the_lab_that_it_created() {
     let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
@@ -181,4 +167,23 @@ fn killing_a_run_removes_the_lab_that_it_created() {
     root::assert_nothing_left(shell.path());
     shell.schism(&["heal"]).code(0).says("no longer exists");
     shell.schism(&["check", "latest"]).says("interrupted");
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn heal_does_not_wait_for_the_lease() {
+        let _alone = root::alone(&["etcd"]);
+        let shell = Shell::new();
+        let lab = Lab::up(&shell, "heal", "3");
+        kill_during_a_fault(&shell, &lab.name, "partition");
+        let gc = || shell.schism(&["gc", "--keep", "0", "--yes"]).code(0);
+        gc().says("is not healed").says("0 of 1 runs");
+        shell.schism(&["heal"]).code(0).says("partition");
+        assert!(!tables(&lab).contains("schism"), "{}", tables(&lab));
+        gc().says("1 of 1 runs");
+    }
 }

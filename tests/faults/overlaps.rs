@@ -88,13 +88,6 @@ impl World {
     }
 }
 
-#[test]
-#[ignore = "needs root, sshd, nft and etcd"]
-fn different_faults_on_one_node_heal_independently_in_either_order() {
-    let _alone = root::alone(&["etcd"]);
-    apart(faults_of_different_sorts_on_one_node_heal_alone_in_a_lab);
-}
-
 fn faults_of_different_sorts_on_one_node_heal_alone_in_a_lab() {
     let list = FAULTS.map(|(fault, ..)| fault).join(", ");
     let world = World::new("overlaps", &format!("{{ {list} }}"));
@@ -158,4 +151,16 @@ schedule:
         "healing the disk started the process: {steps}"
     );
     root::assert_nothing_left(shell.path());
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn different_faults_on_one_node_heal_independently_in_either_order() {
+        let _alone = root::alone(&["etcd"]);
+        apart(faults_of_different_sorts_on_one_node_heal_alone_in_a_lab);
+    }
 }

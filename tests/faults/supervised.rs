@@ -198,58 +198,65 @@ fn a_unit_that_a_killed_run_has_stopped_is_started_again() {
 
 const REDIS: &str = "redis-server --protected-mode no --dir /var/tmp --appendonly yes --appendfsync always --pidfile /run/db.pid";
 
-#[test]
-#[ignore = "needs root, sshd, nft, python3 and redis-server"]
-fn an_adapter_takes_faults_under_any_supervisor_and_a_crash_is_found() {
-    let _alone = root::alone(&["redis-server", "redis-cli", "python3"]);
-    let shell = Shell::new();
-    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/adapters/redis.py");
-    std::fs::copy(program, shell.path().join("redis.py")).expect("the example");
-    shell.write(
-        "mine.yaml",
-        "adapter: mine\nport: 6379\nstdio: python3 redis.py\n",
-    );
-    let lab = Lab::up(&shell, "loop", "1");
-    let answers = || lab.ssh("n1", &["redis-cli ping"]) == "PONG\n";
-    let passes = |supervised: &str, faults: &[&str]| {
-        configure(
-            &lab,
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, python3 and redis-server"]
+    fn an_adapter_takes_faults_under_any_supervisor_and_a_crash_is_found() {
+        let _alone = root::alone(&["redis-server", "redis-cli", "python3"]);
+        let shell = Shell::new();
+        let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/adapters/redis.py");
+        std::fs::copy(program, shell.path().join("redis.py")).expect("the example");
+        shell.write(
             "mine.yaml",
-            &format!("{supervised}, allow_faults: true"),
-            faults,
+            "adapter: mine\nport: 6379\nstdio: python3 redis.py\n",
         );
-        assert!(eventually(PATIENCE, answers));
-        shell.judged(&["run"]).code(0);
-        assert_verified(&shell, faults);
-    };
+        let lab = Lab::up(&shell, "loop", "1");
+        let answers = || lab.ssh("n1", &["redis-cli ping"]) == "PONG\n";
+        let passes = |supervised: &str, faults: &[&str]| {
+            configure(
+                &lab,
+                "mine.yaml",
+                &format!("{supervised}, allow_faults: true"),
+                faults,
+            );
+            assert!(eventually(PATIENCE, answers));
+            shell.judged(&["run"]).code(0);
+            assert_verified(&shell, faults);
+        };
 
-    // Nothing starts this server again, except the user's command.
-    let start = format!("{REDIS} --daemonize yes");
-    lab.ssh("n1", &[&start]);
-    passes(
-        &format!("start: '{start}', pid_file: /run/db.pid"),
-        &["kill"],
-    );
-    lab.ssh("n1", &["redis-cli shutdown"]);
+        // Nothing starts this server again, except the user's command.
+        let start = format!("{REDIS} --daemonize yes");
+        lab.ssh("n1", &[&start]);
+        passes(
+            &format!("start: '{start}', pid_file: /run/db.pid"),
+            &["kill"],
+        );
+        lab.ssh("n1", &["redis-cli shutdown"]);
 
-    let looping =
-        format!("setsid sh -c 'while :; do {REDIS}; sleep 0.1; done' </dev/null >/dev/null 2>&1 &");
-    lab.ssh("n1", &[&looping]);
-    passes("restarts: true", &["kill", "pause", "clock"]);
-    assert!(latest(&shell, "faults.jsonl").contains("had already ended"));
+        let looping = format!(
+            "setsid sh -c 'while :; do {REDIS}; sleep 0.1; done' </dev/null >/dev/null 2>&1 &"
+        );
+        lab.ssh("n1", &[&looping]);
+        passes("restarts: true", &["kill", "pause", "clock"]);
+        assert!(latest(&shell, "faults.jsonl").contains("had already ended"));
 
-    configure(&lab, "mine.yaml", "restarts: true", &[]);
-    let before = latest(&shell, "meta.json");
-    std::thread::scope(|scope| {
-        let run = scope.spawn(|| shell.schism(&["run", "--time", "10s"]));
-        let works =
-            || latest(&shell, "meta.json") != before && !latest(&shell, "history.jsonl").is_empty();
-        assert!(eventually(PATIENCE, works));
-        lab.ssh("n1", &["kill -9 $(cat /run/db.pid)"]);
-        run.join()
-            .expect("no panic")
-            .code(1)
-            .says("no faults are injected");
-    });
-    assert!(latest(&shell, "verdict.json").contains("\"crashed\""));
+        configure(&lab, "mine.yaml", "restarts: true", &[]);
+        let before = latest(&shell, "meta.json");
+        std::thread::scope(|scope| {
+            let run = scope.spawn(|| shell.schism(&["run", "--time", "10s"]));
+            let works = || {
+                latest(&shell, "meta.json") != before && !latest(&shell, "history.jsonl").is_empty()
+            };
+            assert!(eventually(PATIENCE, works));
+            lab.ssh("n1", &["kill -9 $(cat /run/db.pid)"]);
+            run.join()
+                .expect("no panic")
+                .code(1)
+                .says("no faults are injected");
+        });
+        assert!(latest(&shell, "verdict.json").contains("\"crashed\""));
+    }
 }

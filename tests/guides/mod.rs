@@ -1,8 +1,5 @@
 //! Tests that run the listings of the guides.
 
-mod compose;
-mod regression;
-
 use std::{fs, path::Path};
 
 use crate::support::Shell;
@@ -34,4 +31,9 @@ fn path() -> String {
     let ours = Path::new(env!("CARGO_BIN_EXE_schism")).parent();
     let others = std::env::var("PATH").expect("a path");
     format!("{}:{others}", ours.expect("a folder").display())
+}
+
+mod nightly {
+    mod compose;
+    mod regression;
 }

@@ -71,28 +71,6 @@ for line in sys.stdin:
 
 #[test]
 #[ignore = "needs python3"]
-fn an_unknown_recipient_and_a_missing_value_are_reported() {
-    let text = format!(
-        "{HEAD}
-for line in sys.stdin:
-    message = json.loads(line)
-    body = message['body']
-    if body['type'] == 'init':
-        send(message, {{'type': 'init_ok', 'in_reply_to': body['msg_id']}})
-        continue
-    send(dict(message, src='client'), {{'type': 'lost'}})
-    send(message, {{'type': 'generate_ok', 'in_reply_to': body['msg_id']}})
-"
-    );
-    let ended = written(&text, "unique-ids");
-    ended
-        .code(1)
-        .says("sent lost to \"client\", which does not exist")
-        .says("malformed-answer");
-}
-
-#[test]
-#[ignore = "needs python3"]
 fn a_wrong_answer_to_init_is_quoted_in_the_error() {
     let text = format!(
         "{HEAD}
@@ -103,4 +81,31 @@ for line in sys.stdin:
     );
     let ended = written(&text, "echo");
     ended.code(4).says("answered init with").says("init_ok");
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs python3"]
+    fn an_unknown_recipient_and_a_missing_value_are_reported() {
+        let text = format!(
+            "{HEAD}
+for line in sys.stdin:
+    message = json.loads(line)
+    body = message['body']
+    if body['type'] == 'init':
+        send(message, {{'type': 'init_ok', 'in_reply_to': body['msg_id']}})
+        continue
+    send(dict(message, src='client'), {{'type': 'lost'}})
+    send(message, {{'type': 'generate_ok', 'in_reply_to': body['msg_id']}})
+"
+        );
+        let ended = written(&text, "unique-ids");
+        ended
+            .code(1)
+            .says("sent lost to \"client\", which does not exist")
+            .says("malformed-answer");
+    }
 }

@@ -6,9 +6,7 @@
 //! description of the protocol.
 
 mod deaths;
-mod documents;
 mod health;
-mod languages;
 mod maelstrom;
 mod mistakes;
 use crate::support;
@@ -64,4 +62,9 @@ fn arguments<'a>(command: &'a str, workload: &'a str, more: &[&'a str]) -> Vec<&
         "none",
     ];
     [&args, more].concat()
+}
+
+mod nightly {
+    mod documents;
+    mod languages;
 }

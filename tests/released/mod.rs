@@ -6,25 +6,13 @@ mod items;
 mod options;
 use std::{fs, path::Path};
 
-use support::Shell;
+use support::{Shell, recorded::copy};
 
 use crate::support;
 
 /// Returns the folder with the files that the first release wrote or read.
 fn files() -> std::path::PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/files")
-}
-
-fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).expect("writable");
-    for entry in fs::read_dir(from).expect("a folder of this test") {
-        let entry = entry.expect("an entry");
-        let to = to.join(entry.file_name());
-        match entry.file_type().expect("a type").is_dir() {
-            true => copy(&entry.path(), &to),
-            false => drop(fs::copy(entry.path(), to).expect("writable")),
-        }
-    }
 }
 
 /// Returns a shell whose working directory is a copy of `files/store`, a folder that the first release wrote. The folder contains

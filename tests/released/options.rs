@@ -92,11 +92,18 @@ fn an_old_run_is_written_with_only_the_options_of_its_target() {
     }
 }
 
-#[test]
-#[ignore = "long"]
-fn an_old_run_is_shrunk() {
-    let shell = with_run_of_all_options();
-    let shrink = ["shrink", RUN, "--budget", "30s", "--output", "small.yaml"];
-    shell.schism(&shrink).code(1);
-    assert_only_embedded(&fs::read_to_string(shell.path().join("small.yaml")).expect("written"));
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn an_old_run_is_shrunk() {
+        let shell = with_run_of_all_options();
+        let shrink = ["shrink", RUN, "--budget", "30s", "--output", "small.yaml"];
+        shell.schism(&shrink).code(1);
+        assert_only_embedded(
+            &fs::read_to_string(shell.path().join("small.yaml")).expect("written"),
+        );
+    }
 }

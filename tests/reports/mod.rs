@@ -1,4 +1,4 @@
-//! Tests the report pages of real runs. Each page must say what happened, how certain the verdict is, and which command to type
+//! Tests the report pages of recorded and live runs. Each page must say what happened, how certain the verdict is, and which command to type
 //! next. A page must not say anything untrue. Pages about etcd are tested in `tests/targets`. Pages for runs with a million calls,
 //! and for simulated stores, are tested in `reports/tests/browser`.
 
@@ -6,7 +6,10 @@ use std::{net::TcpListener, time::Duration};
 
 use page::Page;
 use serde_json::Value;
-use support::{Shell, ended, eventually};
+use support::{
+    STALE, Shell, UNTIL_FOUND, ended, eventually,
+    recorded::{CONSENSUS, STALE_READS},
+};
 
 use crate::{support, support::page};
 
@@ -15,24 +18,10 @@ fn verdict(shell: &Shell) -> Value {
     serde_json::from_slice(&sealed.expect("the run has a verdict")).expect("JSON")
 }
 
-const QUORUM_OF_ONE: [&str; 7] = [
-    "run",
-    "embedded",
-    "--mode",
-    "quorum",
-    "--read-quorum",
-    "1",
-    "--write-quorum=1",
-];
-
 #[test]
-#[ignore = "long"]
 fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
     let shell = Shell::new();
-    let faults = ["--faults", "partition,clock,kill", "--time", "12s"];
-    shell
-        .schism(&[&QUORUM_OF_ONE[..], &faults].concat())
-        .code(1);
+    shell.add(&STALE_READS);
     let page = Page::of_latest(shell.path(), "embedded-fail");
     let verdict = verdict(&shell);
     let (run, finding) = (&verdict["run"], &verdict["findings"][0]);
@@ -69,7 +58,6 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
     ] {
         assert!(time.contains(part), "{part:?} is not in\n{time}");
     }
-    the_pages_are_made_again(&shell);
     let bug =
         || std::fs::read_to_string(shell.path().join("runs/latest/bug.md")).expect("a bug report");
     for part in ["`mode=quorum`", "## Steps", "## Logs", "not yet repeated"] {
@@ -88,6 +76,13 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
     for (key, value) in recorded.as_object().expect("a map") {
         assert_eq!(&shown[key], value, "{key}");
     }
+}
+
+#[test]
+fn the_pages_of_a_run_that_failed_are_made_again_from_its_folder() {
+    let shell = Shell::new();
+    shell.schism(&[&STALE[..], &UNTIL_FOUND].concat()).code(1);
+    the_pages_are_made_again(&shell);
 }
 
 /// Checks that the pages can be rebuilt from the stored findings, without judging the run again, and that they have the same
@@ -177,19 +172,9 @@ fn the_proof_is_least(shell: &Shell, finding: &Value) {
 }
 
 #[test]
-#[ignore = "long"]
 fn the_report_of_a_consensus_run_shows_its_leaders() {
     let shell = Shell::new();
-    shell
-        .schism(&[
-            "run",
-            "embedded",
-            "--faults",
-            "kill,partition",
-            "--time",
-            "8s",
-        ])
-        .code(0);
+    shell.add(&CONSENSUS);
     let page = Page::of_latest(shell.path(), "embedded-pass");
     page.is_whole("PASS")
         .says(&["No violation found in", "This is evidence, not proof"]);
@@ -257,7 +242,11 @@ fn a_usage_error_records_no_run() {
 fn an_interrupted_run_says_what_was_looked_at_and_what_was_not() {
     let shell = Shell::new();
     let child = shell
-        .command(&["run", "embedded", "--faults", "kill", "--time", "60s"])
+        .command(&["run", "embedded", "--faults", "kill", "--time", "120s"])
+        .args([
+            "--set",
+            "schedule.script=[{ at: 1s, inject: kill, for: 100s }]",
+        ])
         .stdout(std::process::Stdio::piped())
         .stderr(std::process::Stdio::piped())
         .spawn()

@@ -10,7 +10,7 @@ use super::{
     PLACE, RUN, attacks,
     chromium::{Browser, browser},
     server::{PATIENCE, Server, a_run},
-    support::{Shell, ended, eventually},
+    support::{Shell, ended, eventually, kill, recorded::CONSENSUS},
 };
 
 /// Checks that the browser has reported no error, and has sent requests only to `server`.
@@ -59,7 +59,9 @@ fn all_pages_work_and_contact_no_other_server() {
     let server = Server::start(&shell);
     let url = |path: &str| format!("http://{}{path}", server.at);
     let run = shell
-        .command(&["run", "embedded", "--faults", "partition", "--time", "30s"])
+        .command(&["run", "embedded", "--faults", "partition", "--time", "10m"])
+        .args(["--rate", "100/s", "--op-timeout", "1s", "--set"])
+        .arg("schedule.script=[{ at: 1s, inject: partition, for: 9m }]")
         .stdout(Stdio::null())
         .stderr(Stdio::null())
         .spawn()
@@ -79,17 +81,29 @@ fn all_pages_work_and_contact_no_other_server() {
     browser.until("document.getElementById('events').childElementCount > 0");
     browser.until("document.getElementById('faults').childElementCount > 0");
     keep(&mut browser, "live");
+    let interrupt = kill().args(["-INT", &run.id().to_string()]).status();
+    assert!(interrupt.expect("kill runs").success());
     browser.until("document.body.dataset.over");
-    ended(run.wait_with_output().expect("a child")).code(0);
+    ended(run.wait_with_output().expect("a child")).code(130);
     let verdict = browser.eval("document.getElementById('verdict').textContent");
-    assert_eq!(verdict, json!("✓ pass: no violation found"));
+    assert!(
+        verdict
+            .as_str()
+            .is_some_and(|text| text.contains("unknown")),
+        "{verdict}"
+    );
     quiet(&browser, &server, "the live page");
     keep(&mut browser, "over");
     let report = browser.eval("document.getElementById('report').href");
     browser.go(report.as_str().expect("a link to the report"));
     browser.until("window.schism");
     quiet(&browser, &server, "the report");
-    browser.go(&live.replace("/live/", "/history/"));
+    shell.add(&CONSENSUS);
+    browser.go(&url(&format!("/live/{}", CONSENSUS.id())));
+    browser.until("document.body.dataset.over");
+    let verdict = browser.eval("document.getElementById('verdict').textContent");
+    assert_eq!(verdict, json!("✓ pass: no violation found"));
+    browser.go(&url(&format!("/history/{}", CONSENSUS.id())));
     browser.until("document.body.dataset.read");
     browser.until("document.getElementById('rows').childElementCount > 0");
     let first = browser.eval("Number(document.getElementById('from').value)");

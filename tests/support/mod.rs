@@ -3,6 +3,7 @@
 
 pub mod page;
 pub mod planted;
+pub mod recorded;
 pub mod root;
 pub mod schemas;
 
@@ -14,7 +15,7 @@ use std::{
 };
 
 /// The arguments of a run that finds a stale read. The run partitions the network of a store in which one node is enough for
-/// a read or a write. The test must add the duration, such as `--time 4s`.
+/// a read or a write. The test must say how long it runs: usually [`UNTIL_FOUND`].
 pub const STALE: [&str; 14] = [
     "run",
     "embedded",
@@ -31,6 +32,8 @@ pub const STALE: [&str; 14] = [
     "--progress",
     "none",
 ];
+/// The arguments of a run that ends at its first violation, however slow the machine is.
+pub const UNTIL_FOUND: [&str; 3] = ["--time", "120s", "--fail-fast"];
 /// The arguments of a run that makes no calls, and therefore reaches no conclusion.
 pub const NOTHING: [&str; 10] = [
     "run",

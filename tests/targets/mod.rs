@@ -90,142 +90,148 @@ fn a_database_described_by_an_adapter_passes_under_faults_and_leaves_nothing_beh
     root::assert_nothing_left(shell.path());
 }
 
-#[test]
-#[ignore = "needs root, sshd, nft and etcd"]
-fn etcd_passes_under_partitions_kills_and_pauses_with_every_fault_verified() {
-    let _alone = root::alone(&["etcd"]);
-    let shell = Shell::new();
-    let args = [
-        "run",
-        "etcd",
-        "--lab",
-        "5",
-        "--faults",
-        "partition,kill,pause",
-        "--time",
-        "60s",
-    ];
-    shell.judged(&args).code(0).says("PASS");
-    let page = Page::of_latest(shell.path(), "etcd-pass");
-    page.is_whole("PASS").says(&[
-        "No violation found in",
-        "This is evidence, not proof",
-        "linearizable means",
-    ]);
-    let nodes = page.section("nodes");
-    for part in [
-        "nodes/n1/schism-etcd.log",
-        "elected leader",
-        "=== schism starts etcd",
-        "injected",
-    ] {
-        assert!(nodes.contains(part), "{part:?} is not in\n{nodes}");
-    }
+mod nightly {
 
-    let verdict: Value = serde_json::from_str(&read(&shell, "verdict.json")).expect("JSON");
-    assert!(
-        verdict["ops"]["ok"].as_u64().expect("a number") > 1000,
-        "{verdict:#}"
-    );
-    let faults = json_lines(&read(&shell, "faults.jsonl"));
-    for kind in ["partition", "kill", "pause"] {
-        let verified = |e: &&Value| e["kind"] == kind && e["step"] == "verify";
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn etcd_passes_under_partitions_kills_and_pauses_with_every_fault_verified() {
+        let _alone = root::alone(&["etcd"]);
+        let shell = Shell::new();
+        let args = [
+            "run",
+            "etcd",
+            "--lab",
+            "5",
+            "--faults",
+            "partition,kill,pause",
+            "--time",
+            "60s",
+        ];
+        shell.judged(&args).code(0).says("PASS");
+        let page = Page::of_latest(shell.path(), "etcd-pass");
+        page.is_whole("PASS").says(&[
+            "No violation found in",
+            "This is evidence, not proof",
+            "linearizable means",
+        ]);
+        let nodes = page.section("nodes");
+        for part in [
+            "nodes/n1/schism-etcd.log",
+            "elected leader",
+            "=== schism starts etcd",
+            "injected",
+        ] {
+            assert!(nodes.contains(part), "{part:?} is not in\n{nodes}");
+        }
+
+        let verdict: Value = serde_json::from_str(&read(&shell, "verdict.json")).expect("JSON");
         assert!(
-            faults.iter().filter(verified).count() > 0,
-            "no {kind} at all"
+            verdict["ops"]["ok"].as_u64().expect("a number") > 1000,
+            "{verdict:#}"
         );
-        for step in ["inject", "verify", "heal", "heal-verify"] {
-            for event in faults
-                .iter()
-                .filter(|e| e["kind"] == kind && e["step"] == step)
-            {
-                assert_eq!(event["ok"], true, "{event:#}");
+        let faults = json_lines(&read(&shell, "faults.jsonl"));
+        for kind in ["partition", "kill", "pause"] {
+            let verified = |e: &&Value| e["kind"] == kind && e["step"] == "verify";
+            assert!(
+                faults.iter().filter(verified).count() > 0,
+                "no {kind} at all"
+            );
+            for step in ["inject", "verify", "heal", "heal-verify"] {
+                for event in faults
+                    .iter()
+                    .filter(|e| e["kind"] == kind && e["step"] == step)
+                {
+                    assert_eq!(event["ok"], true, "{event:#}");
+                }
             }
         }
-    }
-    // Check that clients could read during every fault that left a majority. After one that did not, the next may meet a cluster
-    // that is still starting.
-    let history = json_lines(&read(&shell, "history.jsonl"));
-    let time = |e: &Value, field: &str| e[field].as_u64().expect("nanoseconds");
-    let (mut windows, mut silent) = (0, Vec::new());
-    let span = |injected: &Value| {
-        let heals = |e: &&Value| e["step"] == "heal" && e["fault"] == injected["fault"];
-        let healed = faults.iter().find(heals).expect("healed");
-        (time(injected, "until"), time(healed, "time"))
-    };
-    let injections = || faults.iter().filter(|e| e["step"] == "inject");
-    let is_wide = |e: &&Value| e["kind"] != "partition" && e["nodes"][2].is_string();
-    let outages = Vec::from_iter(injections().filter(is_wide).map(span));
-    assert!(!outages.is_empty(), "no fault hit a majority");
-    for injected in injections() {
-        let (from, until) = span(injected);
-        let meets = |(began, ended): &(u64, u64)| *began <= until && from <= ended + 8_000_000_000;
-        if outages.iter().any(meets) {
-            continue;
+        // Check that clients could read during every fault that left a majority. After one that did not, the next may meet a cluster
+        // that is still starting.
+        let history = json_lines(&read(&shell, "history.jsonl"));
+        let time = |e: &Value, field: &str| e[field].as_u64().expect("nanoseconds");
+        let (mut windows, mut silent) = (0, Vec::new());
+        let span = |injected: &Value| {
+            let heals = |e: &&Value| e["step"] == "heal" && e["fault"] == injected["fault"];
+            let healed = faults.iter().find(heals).expect("healed");
+            (time(injected, "until"), time(healed, "time"))
+        };
+        let injections = || faults.iter().filter(|e| e["step"] == "inject");
+        let is_wide = |e: &&Value| e["kind"] != "partition" && e["nodes"][2].is_string();
+        let outages = Vec::from_iter(injections().filter(is_wide).map(span));
+        assert!(!outages.is_empty(), "no fault hit a majority");
+        for injected in injections() {
+            let (from, until) = span(injected);
+            let meets =
+                |(began, ended): &(u64, u64)| *began <= until && from <= ended + 8_000_000_000;
+            if outages.iter().any(meets) {
+                continue;
+            }
+            let reads = history
+                .iter()
+                .filter(|e| e["type"] == "ok" && e["f"] == "read")
+                .filter(|e| (from..=until).contains(&time(e, "time")))
+                .count();
+            windows += 1;
+            if reads == 0 {
+                silent.push(injected);
+            }
         }
-        let reads = history
-            .iter()
-            .filter(|e| e["type"] == "ok" && e["f"] == "read")
-            .filter(|e| (from..=until).contains(&time(e, "time")))
-            .count();
-        windows += 1;
-        if reads == 0 {
-            silent.push(injected);
-        }
+        // On a busy machine, an election may last as long as a whole fault, and no read succeeds meanwhile. Allow this for up to a
+        // quarter of the faults.
+        assert!(
+            windows > 0 && silent.len() <= windows / 4,
+            "out of {windows} faults, these had no successful read: {silent:#?}"
+        );
+        shell.judged(&["check", "latest"]).code(0);
+        root::assert_nothing_left(shell.path());
     }
-    // On a busy machine, an election may last as long as a whole fault, and no read succeeds meanwhile. Allow this for up to a
-    // quarter of the faults.
-    assert!(
-        windows > 0 && silent.len() <= windows / 4,
-        "out of {windows} faults, these had no successful read: {silent:#?}"
-    );
-    shell.judged(&["check", "latest"]).code(0);
-    root::assert_nothing_left(shell.path());
-}
 
-#[test]
-#[ignore = "needs root, sshd, nft and etcd"]
-fn etcds_serializable_reads_are_caught_as_stale_and_explained() {
-    let _alone = root::alone(&["etcd"]);
-    let shell = Shell::new();
-    let args = [
-        "run",
-        "etcd",
-        "--lab",
-        "5",
-        "--serializable",
-        "--faults",
-        "partition",
-        "--time",
-        "15s",
-    ];
-    shell.judged(&args).code(1).says("FAIL").says("partition");
-    let page = Page::of_latest(shell.path(), "etcd-stale");
-    page.is_whole("FAIL").says(&[
-        "What happened",
-        "Could the test be wrong?",
-        "reads are serializable, which etcd documents as possibly stale",
-        "schism repro",
-        "linearizable means",
-    ]);
-    assert!(page.section("nodes").contains("nodes/n5/schism-etcd.log"));
-    assert!(
-        page.section("time")
-            .contains("Reads and writes on each side of a partition")
-    );
-    let verdict: Value = serde_json::from_str(&read(&shell, "verdict.json")).expect("JSON");
-    let finding = &verdict["findings"][0];
-    assert_eq!(finding["property"], "linearizable");
-    let text = finding["explanation"].as_str().expect("words");
-    let names_a_node = (1..=5).any(|n| text.contains(&format!("n{n}")));
-    assert!(text.contains("key") && names_a_node, "{text}");
-    assert!(
-        finding["witness"].as_array().is_some_and(|w| w.len() <= 4),
-        "{finding:#}"
-    );
-    shell.judged(&["check", "latest"]).code(1);
-    // `repro` creates a new lab for each try, one after the other.
-    let again = shell.judged(&["repro", "latest-fail", "--tries", "2"]);
-    again.code(1).says("of 2 tries");
-    root::assert_nothing_left(shell.path());
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn etcds_serializable_reads_are_caught_as_stale_and_explained() {
+        let _alone = root::alone(&["etcd"]);
+        let shell = Shell::new();
+        let args = [
+            "run",
+            "etcd",
+            "--lab",
+            "5",
+            "--serializable",
+            "--faults",
+            "partition",
+            "--time",
+            "15s",
+        ];
+        shell.judged(&args).code(1).says("FAIL").says("partition");
+        let page = Page::of_latest(shell.path(), "etcd-stale");
+        page.is_whole("FAIL").says(&[
+            "What happened",
+            "Could the test be wrong?",
+            "reads are serializable, which etcd documents as possibly stale",
+            "schism repro",
+            "linearizable means",
+        ]);
+        assert!(page.section("nodes").contains("nodes/n5/schism-etcd.log"));
+        assert!(
+            page.section("time")
+                .contains("Reads and writes on each side of a partition")
+        );
+        let verdict: Value = serde_json::from_str(&read(&shell, "verdict.json")).expect("JSON");
+        let finding = &verdict["findings"][0];
+        assert_eq!(finding["property"], "linearizable");
+        let text = finding["explanation"].as_str().expect("words");
+        let names_a_node = (1..=5).any(|n| text.contains(&format!("n{n}")));
+        assert!(text.contains("key") && names_a_node, "{text}");
+        assert!(
+            finding["witness"].as_array().is_some_and(|w| w.len() <= 4),
+            "{finding:#}"
+        );
+        shell.judged(&["check", "latest"]).code(1);
+        // `repro` creates a new lab for each try, one after the other.
+        let again = shell.judged(&["repro", "latest-fail", "--tries", "2"]);
+        again.code(1).says("of 2 tries");
+        root::assert_nothing_left(shell.path());
+    }
 }

@@ -32,57 +32,63 @@ fn the_manifest_of_the_external_crate_names_crates_that_exist() {
     }
 }
 
-#[test]
-#[ignore = "needs root, sshd, nft and redis-server"]
-fn an_external_crate_adds_a_database_and_a_workload() {
-    let _alone = root::alone(&["redis-server"]);
-    let shell = Shell::new();
-    let schism = Path::new(env!("CARGO_BIN_EXE_schism"));
-    let program = schism.with_file_name("examples").join("tickets");
-    assert!(
-        program.exists(),
-        "this test needs {}: run `cargo build --example tickets`",
-        program.display()
-    );
-    let run = |args: &[&str]| {
-        let mut command = Command::new(&program);
-        command.args(args).current_dir(shell.path());
-        command.env_remove("SCHISM_RUNS").env("NO_COLOR", "1");
-        ended(command.output().expect("the program starts"))
-    };
-    run(&["list", "workloads"])
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and redis-server"]
+    fn an_external_crate_adds_a_database_and_a_workload() {
+        let _alone = root::alone(&["redis-server"]);
+        let shell = Shell::new();
+        let schism = Path::new(env!("CARGO_BIN_EXE_schism"));
+        let program = schism.with_file_name("examples").join("tickets");
+        assert!(
+            program.exists(),
+            "this test needs {}: run `cargo build --example tickets`",
+            program.display()
+        );
+        let run = |args: &[&str]| {
+            let mut command = Command::new(&program);
+            command.args(args).current_dir(shell.path());
+            command.env_remove("SCHISM_RUNS").env("NO_COLOR", "1");
+            ended(command.output().expect("the program starts"))
+        };
+        run(&["list", "workloads"])
+            .code(0)
+            .says("whoever draws a number later gets a larger one");
+        let args = ["run", "dispenser", "--lab", "1", "--workload", "tickets"];
+        let kills = ["--faults", "kill", "--time", "8s"];
+        let mut args = [&args[..], &kills].concat();
+        // The target `dispenser` is a Redis server that issues increasing ticket numbers. By default, the server keeps its data only
+        // in memory, so it forgets the issued numbers when it is killed.
+        run(&args).code(1).says("was given after number");
+        run(&["check", "latest"])
+            .code(1)
+            .says("ticket-out-of-order");
+        args.extend(["--set", "target.durable=true"]);
+        // While the only server is down, no client can read. So the verdict may be `unknown`, but only for lack of calls during or
+        // around the fault.
+        let durable = run(&args);
+        let said = format!("{}{}", durable.out, durable.err);
+        let unread =
+            said.contains("no-reads-during-fault") || said.contains("no-calls-around-outage");
+        let code = if unread { 3 } else { 0 };
+        durable.code(code).says("tickets pass");
+        run(&[
+            "run",
+            "dispenser",
+            "--lab",
+            "1",
+            "--workload",
+            "counter",
+            "--faults",
+            "none",
+            "--time",
+            "2s",
+        ])
         .code(0)
-        .says("whoever draws a number later gets a larger one");
-    let args = ["run", "dispenser", "--lab", "1", "--workload", "tickets"];
-    let kills = ["--faults", "kill", "--time", "8s"];
-    let mut args = [&args[..], &kills].concat();
-    // The target `dispenser` is a Redis server that issues increasing ticket numbers. By default, the server keeps its data only
-    // in memory, so it forgets the issued numbers when it is killed.
-    run(&args).code(1).says("was given after number");
-    run(&["check", "latest"])
-        .code(1)
-        .says("ticket-out-of-order");
-    args.extend(["--set", "target.durable=true"]);
-    // While the only server is down, no client can read. So the verdict may be `unknown`, but only for lack of calls during or
-    // around the fault.
-    let durable = run(&args);
-    let said = format!("{}{}", durable.out, durable.err);
-    let unread = said.contains("no-reads-during-fault") || said.contains("no-calls-around-outage");
-    let code = if unread { 3 } else { 0 };
-    durable.code(code).says("tickets pass");
-    run(&[
-        "run",
-        "dispenser",
-        "--lab",
-        "1",
-        "--workload",
-        "counter",
-        "--faults",
-        "none",
-        "--time",
-        "2s",
-    ])
-    .code(0)
-    .says("PASS");
-    root::assert_nothing_left(shell.path());
+        .says("PASS");
+        root::assert_nothing_left(shell.path());
+    }
 }

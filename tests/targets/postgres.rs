@@ -39,25 +39,6 @@ const CONTENDED: [&str; 12] = [
 
 #[test]
 #[ignore = "needs root, sshd, nft and PostgreSQL"]
-fn each_isolation_level_shows_what_it_allows_and_nothing_else() {
-    let _alone = lab();
-    let shell = Shell::new();
-    let contended = |more: &[&str]| run(&shell, &[&CONTENDED[..], more].concat());
-    let committed = ["--time", "8s", "--set", "target.isolation=read-committed"];
-    contended(&committed).code(0).says("found G-single");
-    let snapshot = ["--set", "target.isolation=repeatable-read"];
-    let allowed = [&snapshot[..], &["--time", "8s"]].concat();
-    contended(&allowed).code(0).says("found G2-item");
-    let asked = ["--expect", "serializable", "--time", "60s", "--fail-fast"];
-    contended(&[&snapshot[..], &asked].concat())
-        .code(1)
-        .says("write skew");
-    contended(&["--time", "10s"]).code(0).says("PASS");
-    root::assert_nothing_left(shell.path());
-}
-
-#[test]
-#[ignore = "needs root, sshd, nft and PostgreSQL"]
 fn a_primary_with_standbys_passes_under_faults_and_standbys_are_behind() {
     let _alone = lab();
     let shell = Shell::new();
@@ -80,30 +61,6 @@ fn a_primary_with_standbys_passes_under_faults_and_standbys_are_behind() {
     ];
     // A standby that is behind may first show a stale read or a read inversion.
     run(&shell, &standbys).code(1).says("not linearizable");
-    root::assert_nothing_left(shell.path());
-}
-
-#[test]
-#[ignore = "needs root, sshd, nft and PostgreSQL"]
-fn an_upgraded_node_runs_the_new_binaries() {
-    let (bin, _alone) = (binaries(), lab());
-    let shell = Shell::new();
-    // Simulate a new version by a copy of the same version in another directory. The copy is in `/opt`, because nodes cannot see
-    // `/tmp`.
-    let other = tempfile::tempdir_in("/opt").expect("a directory");
-    std::fs::set_permissions(other.path(), std::fs::Permissions::from_mode(0o755))
-        .expect("we own the directory");
-    std::fs::copy(bin.join("postgres"), other.path().join("postgres")).expect("copied");
-    let to = format!("target.upgrade={}", other.path().display());
-    let often = "faults={maintenance: {every: 3s, for: 1s, chore: upgrade}}";
-    // No client can read while the only server is being replaced. On a slow machine, this outage is long and may leave schism
-    // unable to judge the run. So accept the verdict `unknown`.
-    let unread = ["--on-unknown", "warn"];
-    let upgrades = ["--set", &to, "--set", often, "--time", "20s"];
-    let lists = ["--lab", "1", "--workload", "list-append"];
-    run(&shell, &[&lists[..], &upgrades, &unread].concat())
-        .code(0)
-        .says("upgrade n1: verified");
     root::assert_nothing_left(shell.path());
 }
 
@@ -156,28 +113,6 @@ schedule:
     - { at: 4s, inject: partition@leader, for: 15s }
     - { at: 10s, inject: kill@leader, for: 10s }
 ";
-
-#[test]
-#[ignore = "needs root, sshd, nft and PostgreSQL"]
-fn a_failover_loses_what_only_the_primary_had_unless_commits_wait_for_a_quorum() {
-    let _alone = lab();
-    let shell = Shell::new();
-    shell.write("failover.yaml", FAILOVER);
-    // Try up to three times, because on a busy machine schism may not find the leader in time to kill it.
-    let asynchronous = ["--set", "target.replication=asynchronous"];
-    let hunt = ["--until-fail", "--repeat", "3"];
-    shell
-        .schism(&[&["run", "failover.yaml"], &asynchronous[..], &hunt].concat())
-        .code(1)
-        .says("lost element")
-        .says("replication is asynchronous");
-    let whole = (0..3).any(|_| {
-        let ended = shell.judged(&["run", "failover.yaml"]).code(0);
-        ended.err.contains("2 injected")
-    });
-    assert!(whole, "the leader was never cut off and killed");
-    root::assert_nothing_left(shell.path());
-}
 
 /// A server that requires a password and accepts only TLS connections. It stops when the thread that started it exits.
 struct Server {
@@ -481,4 +416,74 @@ fn a_run_through_a_pooler_leaves_the_sessions_of_other_applications_unchanged() 
         .says("PASS");
     assert_eq!(session(), "read committed|0");
     assert_eq!(server.left(), "");
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and PostgreSQL"]
+    fn a_failover_loses_what_only_the_primary_had_unless_commits_wait_for_a_quorum() {
+        let _alone = lab();
+        let shell = Shell::new();
+        shell.write("failover.yaml", FAILOVER);
+        // Try up to three times, because on a busy machine schism may not find the leader in time to kill it.
+        let asynchronous = ["--set", "target.replication=asynchronous"];
+        let hunt = ["--until-fail", "--repeat", "3"];
+        shell
+            .schism(&[&["run", "failover.yaml"], &asynchronous[..], &hunt].concat())
+            .code(1)
+            .says("lost element")
+            .says("replication is asynchronous");
+        let whole = (0..3).any(|_| {
+            let ended = shell.judged(&["run", "failover.yaml"]).code(0);
+            ended.err.contains("2 injected")
+        });
+        assert!(whole, "the leader was never cut off and killed");
+        root::assert_nothing_left(shell.path());
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and PostgreSQL"]
+    fn an_upgraded_node_runs_the_new_binaries() {
+        let (bin, _alone) = (binaries(), lab());
+        let shell = Shell::new();
+        // Simulate a new version by a copy of the same version in another directory. The copy is in `/opt`, because nodes cannot see
+        // `/tmp`.
+        let other = tempfile::tempdir_in("/opt").expect("a directory");
+        std::fs::set_permissions(other.path(), std::fs::Permissions::from_mode(0o755))
+            .expect("we own the directory");
+        std::fs::copy(bin.join("postgres"), other.path().join("postgres")).expect("copied");
+        let to = format!("target.upgrade={}", other.path().display());
+        let often = "faults={maintenance: {every: 3s, for: 1s, chore: upgrade}}";
+        // No client can read while the only server is being replaced. On a slow machine, this outage is long and may leave schism
+        // unable to judge the run. So accept the verdict `unknown`.
+        let unread = ["--on-unknown", "warn"];
+        let upgrades = ["--set", &to, "--set", often, "--time", "20s"];
+        let lists = ["--lab", "1", "--workload", "list-append"];
+        run(&shell, &[&lists[..], &upgrades, &unread].concat())
+            .code(0)
+            .says("upgrade n1: verified");
+        root::assert_nothing_left(shell.path());
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and PostgreSQL"]
+    fn each_isolation_level_shows_what_it_allows_and_nothing_else() {
+        let _alone = lab();
+        let shell = Shell::new();
+        let contended = |more: &[&str]| run(&shell, &[&CONTENDED[..], more].concat());
+        let committed = ["--time", "8s", "--set", "target.isolation=read-committed"];
+        contended(&committed).code(0).says("found G-single");
+        let snapshot = ["--set", "target.isolation=repeatable-read"];
+        let allowed = [&snapshot[..], &["--time", "8s"]].concat();
+        contended(&allowed).code(0).says("found G2-item");
+        let asked = ["--expect", "serializable", "--time", "60s", "--fail-fast"];
+        contended(&[&snapshot[..], &asked].concat())
+            .code(1)
+            .says("write skew");
+        contended(&["--time", "10s"]).code(0).says("PASS");
+        root::assert_nothing_left(shell.path());
+    }
 }

@@ -12,72 +12,11 @@ fn run(shell: &Shell, workload: &str, more: &[&str]) -> crate::support::Ended {
     shell.judged(&[&args[..], more].concat())
 }
 
-#[test]
-#[ignore = "needs root, sshd, nft and etcd"]
-fn etcd_passes_every_workload_under_faults() {
-    let _alone = root::alone(&["etcd"]);
-    let shell = Shell::new();
-    for workload in [
-        "list-append",
-        "rw-register",
-        "set",
-        "lock",
-        "election",
-        "watch",
-    ] {
-        let faults = ["--faults", "partition,kill,pause", "--time", "12s"];
-        run(&shell, workload, &faults).code(0).says("PASS");
-        let revisions = shell.path().join("runs/latest/revisions.jsonl");
-        let revisions = std::fs::read_to_string(revisions).expect("the run logs etcd revisions");
-        assert!(revisions.lines().count() > 50, "{workload}: {revisions}");
-    }
-    root::assert_nothing_left(shell.path());
-}
-
-#[test]
-#[ignore = "needs root, sshd, nft and etcd"]
-fn two_clients_write_under_one_etcd_lock_unless_writes_are_fenced() {
-    let _alone = root::alone(&["etcd"]);
-    let shell = Shell::new();
-    let pauses = ["--faults", "pause", "--time"];
-    let fenced = ["20s", "--set", "workloads.lock.fenced=true"];
-    run(&shell, "lock", &[&pauses[..], &fenced].concat())
-        .code(0)
-        .says("PASS");
-    // With `--fail-fast`, the run stops at the first violation, so the long time limit does not slow the test down.
-    let unfenced = ["90s", "--fail-fast", "--set", "workloads.lock.fenced=false"];
-    run(&shell, "lock", &[&pauses[..], &unfenced].concat())
-        .code(1)
-        .says("two clients wrote under one lock");
-    root::assert_nothing_left(shell.path());
-}
-
 /// Panics unless the installed etcd is Debian 12's version, whose bugs the tests know.
 fn needs_known_bugs() {
     let said = std::process::Command::new("etcd").arg("--version").output();
     let known = said.is_ok_and(|said| said.stdout.starts_with(b"etcd Version: 3.4.23\n"));
     assert!(known, "this test needs etcd 3.4.23");
-}
-
-/// Finds etcd's issue 15271. A member loads a snapshot if it lags by more than 5,000 entries, and its watches then go back.
-#[test]
-#[ignore = "needs root, sshd, nft and etcd 3.4.23"]
-fn an_etcd_watch_goes_back_when_its_member_loads_a_snapshot() {
-    let _alone = root::alone(&["etcd"]);
-    needs_known_bugs();
-    let shell = Shell::new();
-    let config = "
-target: { adapter: etcd, snapshot_count: 100 }
-cluster: { lab: 3 }
-workload: watch
-run: { time: 45s, rate: 5000/s, concurrency: 24, op_timeout: 1s }
-schedule:
-  script:
-    - { at: 4s, inject: partition@n3, for: 33s }
-";
-    shell.write("schism.yaml", config);
-    shell.judged(&["run"]).code(1).says("nonmonotonic-poll");
-    root::assert_nothing_left(shell.path());
 }
 
 /// Finds etcd's issue 15220.
@@ -148,4 +87,71 @@ fn an_etcd_member_with_other_data_has_diverged_although_no_client_notices() {
     altered.code(0);
     ran.code(1).says("diverged").says("raft index").says("n3");
     root::assert_nothing_left(shell.path());
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn etcd_passes_every_workload_under_faults() {
+        let _alone = root::alone(&["etcd"]);
+        let shell = Shell::new();
+        for workload in [
+            "list-append",
+            "rw-register",
+            "set",
+            "lock",
+            "election",
+            "watch",
+        ] {
+            let faults = ["--faults", "partition,kill,pause", "--time", "12s"];
+            run(&shell, workload, &faults).code(0).says("PASS");
+            let revisions = shell.path().join("runs/latest/revisions.jsonl");
+            let revisions =
+                std::fs::read_to_string(revisions).expect("the run logs etcd revisions");
+            assert!(revisions.lines().count() > 50, "{workload}: {revisions}");
+        }
+        root::assert_nothing_left(shell.path());
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn two_clients_write_under_one_etcd_lock_unless_writes_are_fenced() {
+        let _alone = root::alone(&["etcd"]);
+        let shell = Shell::new();
+        let pauses = ["--faults", "pause", "--time"];
+        let fenced = ["20s", "--set", "workloads.lock.fenced=true"];
+        run(&shell, "lock", &[&pauses[..], &fenced].concat())
+            .code(0)
+            .says("PASS");
+        // With `--fail-fast`, the run stops at the first violation, so the long time limit does not slow the test down.
+        let unfenced = ["90s", "--fail-fast", "--set", "workloads.lock.fenced=false"];
+        run(&shell, "lock", &[&pauses[..], &unfenced].concat())
+            .code(1)
+            .says("two clients wrote under one lock");
+        root::assert_nothing_left(shell.path());
+    }
+
+    /// Finds etcd's issue 15271. A member loads a snapshot if it lags by more than 5,000 entries, and its watches then go back.
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd 3.4.23"]
+    fn an_etcd_watch_goes_back_when_its_member_loads_a_snapshot() {
+        let _alone = root::alone(&["etcd"]);
+        needs_known_bugs();
+        let shell = Shell::new();
+        let config = "
+target: { adapter: etcd, snapshot_count: 100 }
+cluster: { lab: 3 }
+workload: watch
+run: { time: 45s, rate: 5000/s, concurrency: 24, op_timeout: 1s }
+schedule:
+  script:
+    - { at: 4s, inject: partition@n3, for: 33s }
+";
+        shell.write("schism.yaml", config);
+        shell.judged(&["run"]).code(1).says("nonmonotonic-poll");
+        root::assert_nothing_left(shell.path());
+    }
 }

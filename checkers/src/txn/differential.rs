@@ -109,30 +109,6 @@ pub(super) fn shown(history: &History<Txn>) -> String {
 }
 
 #[test]
-#[ignore = "long"]
-fn a_history_is_serializable_exactly_if_some_serial_order_explains_it() {
-    for (seed, lists) in [(7, true), (8, false)] {
-        let mut rng = Pcg64Mcg::seed_from_u64(seed);
-        let mut illegal = 0;
-        for case in 0..cases(60_000) {
-            let history = random(&mut rng, lists);
-            let judgement = judged(&history);
-            for (level, legal) in oracle(&history) {
-                illegal += u64::from(!legal);
-                assert_eq!(
-                    !violates(&judgement, level),
-                    legal,
-                    "case {case}, {level}:\n{}{:#?}",
-                    shown(&history),
-                    judgement.found
-                );
-            }
-        }
-        assert!(illegal > cases(60_000) / 10, "only {illegal} violations");
-    }
-}
-
-#[test]
 fn a_weaker_level_accepts_what_a_stronger_one_accepts() {
     let mut rng = Pcg64Mcg::seed_from_u64(9);
     for case in 0..cases(5_000) {
@@ -142,6 +118,35 @@ fn a_weaker_level_accepts_what_a_stronger_one_accepts() {
                 let words = [strong, weak].map(|level| judgement.verdict(level).word());
                 assert!(words != ["pass", "fail"], "case {case}: {strong} {weak}");
             }
+        }
+    }
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn a_history_is_serializable_exactly_if_some_serial_order_explains_it() {
+        for (seed, lists) in [(7, true), (8, false)] {
+            let mut rng = Pcg64Mcg::seed_from_u64(seed);
+            let mut illegal = 0;
+            for case in 0..cases(60_000) {
+                let history = random(&mut rng, lists);
+                let judgement = judged(&history);
+                for (level, legal) in oracle(&history) {
+                    illegal += u64::from(!legal);
+                    assert_eq!(
+                        !violates(&judgement, level),
+                        legal,
+                        "case {case}, {level}:\n{}{:#?}",
+                        shown(&history),
+                        judgement.found
+                    );
+                }
+            }
+            assert!(illegal > cases(60_000) / 10, "only {illegal} violations");
         }
     }
 }

@@ -490,24 +490,6 @@ fn axe() -> String {
     std::fs::read_to_string(script).expect("the script is readable")
 }
 
-#[test]
-#[ignore = "needs Chromium, npm and the network"]
-fn axe_finds_nothing() {
-    let mut browser = browser();
-    let axe = axe();
-    let pages = Pages::new();
-    for (name, report) in kinds() {
-        let page = pages.write(name, &report);
-        for dark in [false, true] {
-            browser.dark(dark);
-            browser.open(&page);
-            is_ready(&mut browser);
-            let found = violations(&mut browser, &axe);
-            assert_eq!(found, json!([]), "{name}, dark: {dark}");
-        }
-    }
-}
-
 /// Expands every `<details>` element on the open page, and returns the violations that axe-core finds.
 fn violations(browser: &mut Browser, axe: &str) -> Value {
     browser.eval("document.querySelectorAll('details').forEach((one) => { one.open = true; })");
@@ -551,42 +533,6 @@ fn colours_have_the_expected_contrast_with_the_background() {
                 (measured - wanted).abs() < 0.15,
                 "{name}, dark: {is_dark}: {measured}"
             );
-        }
-    }
-}
-
-#[test]
-#[ignore = "needs Firefox"]
-fn firefox_shows_the_same() {
-    let mut firefox = firefox();
-    let pages = Pages::new();
-    for (name, report) in kinds() {
-        firefox.open(&pages.write(name, &report));
-        firefox.until("!document.getElementById('calls-data') || window.wrappedJSObject?.schism || window.schism");
-        let text = firefox.eval("document.body.innerText");
-        let text = text.as_str().expect("a page has text");
-        assert_no_nonsense(name, text);
-        assert!(text.contains(report.conclusion.loud()), "{name}");
-        assert_eq!(
-            firefox.eval("document.title"),
-            json!(report.title()),
-            "{name}"
-        );
-        // Nothing but the file itself was loaded.
-        let loaded = firefox.eval("performance.getEntriesByType('resource').length");
-        assert_eq!(loaded, json!(0), "{name} made requests");
-        assert_eq!(firefox.eval(EMPTY_SECTIONS), json!([]), "{name}");
-        if report.calls.of > 0 && report.timed {
-            // The calls were unpacked, and something is drawn.
-            let calls = firefox.eval("(window.wrappedJSObject || window).schism.calls");
-            assert_eq!(calls, json!(report.calls.shown), "{name}");
-            let drawn = "(() => { const c = document.getElementById('x-canvas'); \
-                const d = c.getContext('2d').getImageData(0, 0, c.width, c.height).data; \
-                return d.some((v, i) => i % 4 === 3 && v > 0); })()";
-            assert_eq!(firefox.eval(drawn), json!(true), "{name}: nothing is drawn");
-        }
-        if name == "whole" {
-            keep("whole-firefox.png", &firefox.picture());
         }
     }
 }
@@ -693,8 +639,67 @@ fn a_hundred_thousand_calls_are_unpacked_and_drawn() {
     large(100_000, "100k");
 }
 
-#[test]
-#[ignore = "needs Chromium"]
-fn a_million_calls_are_unpacked_and_drawn() {
-    large(1_000_000, "1M");
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Chromium, npm and the network"]
+    fn axe_finds_nothing() {
+        let mut browser = browser();
+        let axe = axe();
+        let pages = Pages::new();
+        for (name, report) in kinds() {
+            let page = pages.write(name, &report);
+            for dark in [false, true] {
+                browser.dark(dark);
+                browser.open(&page);
+                is_ready(&mut browser);
+                let found = violations(&mut browser, &axe);
+                assert_eq!(found, json!([]), "{name}, dark: {dark}");
+            }
+        }
+    }
+
+    #[test]
+    #[ignore = "needs Firefox"]
+    fn firefox_shows_the_same() {
+        let mut firefox = firefox();
+        let pages = Pages::new();
+        for (name, report) in kinds() {
+            firefox.open(&pages.write(name, &report));
+            firefox.until("!document.getElementById('calls-data') || window.wrappedJSObject?.schism || window.schism");
+            let text = firefox.eval("document.body.innerText");
+            let text = text.as_str().expect("a page has text");
+            assert_no_nonsense(name, text);
+            assert!(text.contains(report.conclusion.loud()), "{name}");
+            assert_eq!(
+                firefox.eval("document.title"),
+                json!(report.title()),
+                "{name}"
+            );
+            // Nothing but the file itself was loaded.
+            let loaded = firefox.eval("performance.getEntriesByType('resource').length");
+            assert_eq!(loaded, json!(0), "{name} made requests");
+            assert_eq!(firefox.eval(EMPTY_SECTIONS), json!([]), "{name}");
+            if report.calls.of > 0 && report.timed {
+                // The calls were unpacked, and something is drawn.
+                let calls = firefox.eval("(window.wrappedJSObject || window).schism.calls");
+                assert_eq!(calls, json!(report.calls.shown), "{name}");
+                let drawn = "(() => { const c = document.getElementById('x-canvas'); \
+                const d = c.getContext('2d').getImageData(0, 0, c.width, c.height).data; \
+                return d.some((v, i) => i % 4 === 3 && v > 0); })()";
+                assert_eq!(firefox.eval(drawn), json!(true), "{name}: nothing is drawn");
+            }
+            if name == "whole" {
+                keep("whole-firefox.png", &firefox.picture());
+            }
+        }
+    }
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn a_million_calls_are_unpacked_and_drawn() {
+        large(1_000_000, "1M");
+    }
 }

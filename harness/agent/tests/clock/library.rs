@@ -37,39 +37,45 @@ impl Drop for Environment {
     }
 }
 
-#[test]
-#[ignore = "needs root, libfaketime and java"]
-fn a_jvm_started_with_libfaketime_follows_the_fake_clock() {
-    needs_root();
-    clock(&["library", "check"]).expect("this test needs libfaketime");
-    let environment = Environment::new();
-    let dir = tempfile::tempdir().unwrap();
-    fs::write(dir.path().join("Clock.class"), clock_class()).unwrap();
-    let mut java = Command::new("setpriv");
-    java.args(["--pdeathsig", "KILL", "java", "-cp"])
-        .arg(dir.path())
-        .arg("Clock")
-        .envs(environment.variables());
-    let mut machine = Reader::of(&mut java);
-    let pid_file = dir.path().join("java.pid");
-    fs::write(&pid_file, machine.pid()).unwrap();
-    let pid_file = pid_file.display().to_string();
-    assert_eq!(environment.library(&["follow"], &[&pid_file]), "1 process");
-    for offset in [3_600_000, -86_400_250, 20, 0] {
-        environment.library(&["set"], &[&offset.to_string()]);
-        for _ in 0..300 {
-            let wrong = crate::clock::agent::Wrong::by(|| machine.says() * 1_000_000, 1_000_000);
-            assert!(wrong.is(offset), "expected {offset} ms, got {wrong:?}");
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, libfaketime and java"]
+    fn a_jvm_started_with_libfaketime_follows_the_fake_clock() {
+        needs_root();
+        clock(&["library", "check"]).expect("this test needs libfaketime");
+        let environment = Environment::new();
+        let dir = tempfile::tempdir().unwrap();
+        fs::write(dir.path().join("Clock.class"), clock_class()).unwrap();
+        let mut java = Command::new("setpriv");
+        java.args(["--pdeathsig", "KILL", "java", "-cp"])
+            .arg(dir.path())
+            .arg("Clock")
+            .envs(environment.variables());
+        let mut machine = Reader::of(&mut java);
+        let pid_file = dir.path().join("java.pid");
+        fs::write(&pid_file, machine.pid()).unwrap();
+        let pid_file = pid_file.display().to_string();
+        assert_eq!(environment.library(&["follow"], &[&pid_file]), "1 process");
+        for offset in [3_600_000, -86_400_250, 20, 0] {
+            environment.library(&["set"], &[&offset.to_string()]);
+            for _ in 0..300 {
+                let wrong =
+                    crate::clock::agent::Wrong::by(|| machine.says() * 1_000_000, 1_000_000);
+                assert!(wrong.is(offset), "expected {offset} ms, got {wrong:?}");
+            }
         }
+        // A process without the library ignores the fake clock, and the probe must report that the library is missing.
+        let mut plain = Command::new("setpriv");
+        plain.args(["--pdeathsig", "KILL", "sleep", "60"]);
+        let mut plain = plain.spawn().unwrap();
+        fs::write(&pid_file, plain.id().to_string()).unwrap();
+        environment.library(&["set"], &["5000"]);
+        let said = environment.library(&["probe"], &[&pid_file]);
+        plain.kill().unwrap();
+        plain.wait().unwrap();
+        assert!(said.contains("runs without libfaketime"), "{said}");
     }
-    // A process without the library ignores the fake clock, and the probe must report that the library is missing.
-    let mut plain = Command::new("setpriv");
-    plain.args(["--pdeathsig", "KILL", "sleep", "60"]);
-    let mut plain = plain.spawn().unwrap();
-    fs::write(&pid_file, plain.id().to_string()).unwrap();
-    environment.library(&["set"], &["5000"]);
-    let said = environment.library(&["probe"], &[&pid_file]);
-    plain.kill().unwrap();
-    plain.wait().unwrap();
-    assert!(said.contains("runs without libfaketime"), "{said}");
 }

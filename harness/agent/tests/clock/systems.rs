@@ -423,34 +423,39 @@ fn needs_systems() {
 
 type Start = fn(&Path) -> Box<dyn System>;
 
-#[test]
-#[ignore = "needs root, redis-server, etcd, java and PostgreSQL 15"]
-fn live_systems_under_load_see_the_clock_asked_for_and_none_crashes() {
-    needs_root();
-    needs_systems();
-    let dir = tempfile::tempdir().unwrap();
-    let all_may = std::os::unix::fs::PermissionsExt::from_mode(0o755);
-    fs::set_permissions(dir.path(), all_may).unwrap();
-    let dir: &Path = dir.path();
-    let starts: [(&str, Start); 4] = [
-        ("redis", |dir| Box::new(Redis::start(dir))),
-        ("etcd", |dir| Box::new(Etcd::start(dir))),
-        ("java", |dir| Box::new(Java::start(dir))),
-        ("postgres", |dir| Box::new(Postgres::start(dir))),
-    ];
-    let text: String = thread::scope(|scope| {
-        let each = starts.map(|(name, start)| {
-            let run = move || report(name, &mut through_everything(name, &mut *start(dir)));
-            scope.spawn(run)
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, redis-server, etcd, java and PostgreSQL 15"]
+    fn live_systems_under_load_see_the_clock_asked_for_and_none_crashes() {
+        needs_root();
+        needs_systems();
+        let dir = tempfile::tempdir().unwrap();
+        let all_may = std::os::unix::fs::PermissionsExt::from_mode(0o755);
+        fs::set_permissions(dir.path(), all_may).unwrap();
+        let dir: &Path = dir.path();
+        let starts: [(&str, Start); 4] = [
+            ("redis", |dir| Box::new(Redis::start(dir))),
+            ("etcd", |dir| Box::new(Etcd::start(dir))),
+            ("java", |dir| Box::new(Java::start(dir))),
+            ("postgres", |dir| Box::new(Postgres::start(dir))),
+        ];
+        let text: String = thread::scope(|scope| {
+            let each = starts.map(|(name, start)| {
+                let run = move || report(name, &mut through_everything(name, &mut *start(dir)));
+                scope.spawn(run)
+            });
+            each.map(|system| system.join().unwrap()).concat()
         });
-        each.map(|system| system.join().unwrap()).concat()
-    });
-    println!("{text}");
-    if let Some(artefacts) = std::env::var_os("SCHISM_ARTEFACTS") {
-        let file = PathBuf::from(artefacts).join("clock-pauses.txt");
-        fs::File::create(file)
-            .unwrap()
-            .write_all(text.as_bytes())
-            .unwrap();
+        println!("{text}");
+        if let Some(artefacts) = std::env::var_os("SCHISM_ARTEFACTS") {
+            let file = PathBuf::from(artefacts).join("clock-pauses.txt");
+            fs::File::create(file)
+                .unwrap()
+                .write_all(text.as_bytes())
+                .unwrap();
+        }
     }
 }

@@ -35,13 +35,13 @@ const PAUSE: Duration = Duration::from_millis(8);
 pub(crate) fn tests() -> Vec<(&'static str, fn())> {
     vec![
         ("each_mode_serves_its_workloads", served),
-        ("list_append_is_strictly_serializable", list_append),
+        ("nightly::list_append_is_strictly_serializable", list_append),
         ("rw_register_is_strictly_serializable", rw_register),
-        ("money_only_moves", bank),
+        ("nightly::money_only_moves", bank),
         ("a_set_keeps_its_elements", set),
         ("a_counter_counts_what_was_added", counter),
         ("no_id_is_given_out_twice", unique_ids),
-        ("a_message_leaves_a_queue_once", queue),
+        ("nightly::a_message_leaves_a_queue_once", queue),
         ("everybody_reads_a_log_in_one_order", log),
         ("a_lock_has_one_owner", lock),
         ("a_lock_passes_on_when_its_lease_ends", lease),

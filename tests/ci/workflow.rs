@@ -38,63 +38,6 @@ fn read(path: &Path) -> String {
 }
 
 #[test]
-#[ignore = "needs root, sshd, nft, sudo and python3"]
-fn the_workflow_builds_the_database_injects_faults_and_reports_what_it_finds() {
-    let _alone = root::alone(&["python3"]);
-    let shell = Shell::new();
-    let url = release(shell.path(), "latest/download", "$PROGRAM");
-    // The store keeps its data only in memory, so a kill loses it.
-    let launch = "--lab 1 --launch 'python3 /usr/local/bin/kv {address} {port}'";
-    repository(
-        &shell,
-        &format!(
-            "--schism-from {url} --setup 'sudo install registers.py /usr/local/bin/kv' {launch}"
-        ),
-    );
-    let job = night(&shell, 1)
-        .with_env("SCHISM_FAULTS", "kill")
-        .workflow(&shell.path().join("origin").join(WORKFLOW), "nightly");
-    job.passes_except(&["run", "hunt"]);
-    job.ran("get schism").says("downloaded");
-    job.ran("run")
-        .code(1)
-        .says("register × kill × kv")
-        .says("::error file=tests/kv/schism.yaml");
-    job.ran("hunt").code(1).says("hunting in kv");
-    let summary = read(&job.path("summary"));
-    assert!(summary.contains("FAIL register"), "{summary}");
-    let bug = job
-        .shell("cat ../artifacts/runs/*/hunt/*/bug.md", &job.env)
-        .code(0)
-        .out;
-    let title = bug.lines().next().expect("a title");
-    assert!(summary.contains(title), "{title} is not in {summary}");
-    let kept = "ls ../artifacts/runs/{index.html,hunts/*/hunt.html,*/kill/*/report.html} ~/cache/*/*/hunt.json";
-    job.shell(kept, &job.env).code(0);
-}
-
-#[test]
-#[ignore = "needs root, sshd, nft, sudo and python3"]
-fn a_server_that_the_workflow_starts_passes_and_the_next_night_continues_the_hunt() {
-    let _alone = root::alone(&["python3"]);
-    let shell = Shell::new();
-    let url = release(shell.path(), "download/v9.9.9", "$PROGRAM");
-    repository(
-        &shell,
-        &format!("--schism-from {url}#v9.9.9 --setup 'python3 registers.py 127.0.0.1 7000 &'"),
-    );
-    for number in [1, 2] {
-        let job =
-            night(&shell, number).workflow(&shell.path().join("origin").join(WORKFLOW), "nightly");
-        job.passes_except(&[]);
-        job.ran("run").says("register × none × kv");
-        let hunt = job.ran("hunt").err;
-        assert_eq!(hunt.contains("after 1 earlier hunt"), number == 2, "{hunt}");
-        assert!(job.path("artifacts/runs/index.html").is_file());
-    }
-}
-
-#[test]
 #[ignore = "needs git"]
 fn a_workflow_that_lacks_a_setting_says_so_when_it_is_written_and_when_it_runs() {
     let shell = Shell::new();
@@ -202,4 +145,66 @@ fn actionlint_accepts_all_workflows() {
         "$PROGRAM" new d --http localhost:7000 --setup 'make && sudo make install' --launch 'd {port}'
         actionlint .github/workflows/schism-{a,b,c,d}.yml "$SOURCE"/.github/workflows/*.yml "$SOURCE/examples/ci/github.yml""#,
     );
+}
+
+mod nightly {
+
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, sudo and python3"]
+    fn a_server_that_the_workflow_starts_passes_and_the_next_night_continues_the_hunt() {
+        let _alone = root::alone(&["python3"]);
+        let shell = Shell::new();
+        let url = release(shell.path(), "download/v9.9.9", "$PROGRAM");
+        repository(
+            &shell,
+            &format!("--schism-from {url}#v9.9.9 --setup 'python3 registers.py 127.0.0.1 7000 &'"),
+        );
+        for number in [1, 2] {
+            let job = night(&shell, number)
+                .workflow(&shell.path().join("origin").join(WORKFLOW), "nightly");
+            job.passes_except(&[]);
+            job.ran("run").says("register × none × kv");
+            let hunt = job.ran("hunt").err;
+            assert_eq!(hunt.contains("after 1 earlier hunt"), number == 2, "{hunt}");
+            assert!(job.path("artifacts/runs/index.html").is_file());
+        }
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, sudo and python3"]
+    fn the_workflow_builds_the_database_injects_faults_and_reports_what_it_finds() {
+        let _alone = root::alone(&["python3"]);
+        let shell = Shell::new();
+        let url = release(shell.path(), "latest/download", "$PROGRAM");
+        // The store keeps its data only in memory, so a kill loses it.
+        let launch = "--lab 1 --launch 'python3 /usr/local/bin/kv {address} {port}'";
+        repository(
+            &shell,
+            &format!(
+                "--schism-from {url} --setup 'sudo install registers.py /usr/local/bin/kv' {launch}"
+            ),
+        );
+        let job = night(&shell, 1)
+            .with_env("SCHISM_FAULTS", "kill")
+            .workflow(&shell.path().join("origin").join(WORKFLOW), "nightly");
+        job.passes_except(&["run", "hunt"]);
+        job.ran("get schism").says("downloaded");
+        job.ran("run")
+            .code(1)
+            .says("register × kill × kv")
+            .says("::error file=tests/kv/schism.yaml");
+        job.ran("hunt").code(1).says("hunting in kv");
+        let summary = read(&job.path("summary"));
+        assert!(summary.contains("FAIL register"), "{summary}");
+        let bug = job
+            .shell("cat ../artifacts/runs/*/hunt/*/bug.md", &job.env)
+            .code(0)
+            .out;
+        let title = bug.lines().next().expect("a title");
+        assert!(summary.contains(title), "{title} is not in {summary}");
+        let kept = "ls ../artifacts/runs/{index.html,hunts/*/hunt.html,*/kill/*/report.html} ~/cache/*/*/hunt.json";
+        job.shell(kept, &job.env).code(0);
+    }
 }

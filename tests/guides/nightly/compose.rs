@@ -2,8 +2,10 @@
 
 use std::process::Command;
 
-use super::{blocks, path, save};
-use crate::support::{Shell, ended, root};
+use crate::{
+    guides::{blocks, path, save},
+    support::{Shell, ended, root},
+};
 
 /// Debian has Compose only as a program of its own. The tests are root already.
 const FUNCTIONS: &str = r#"docker() { [ "$1" = compose ] && shift && docker-compose "$@"; }

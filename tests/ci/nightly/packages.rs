@@ -2,8 +2,10 @@
 
 use std::path::Path;
 
-use super::job::{Job, SOURCE, prepare, stand_in};
-use crate::support::Shell;
+use crate::{
+    ci::job::{Job, SOURCE, prepare, stand_in},
+    support::Shell,
+};
 
 #[test]
 #[ignore = "needs root, sudo and dpkg"]

@@ -2,8 +2,10 @@
 
 use std::{fs, process::Command};
 
-use super::{blocks, path, save};
-use crate::support::{Shell, ended, needs};
+use crate::{
+    guides::{blocks, path, save},
+    support::{Shell, ended, needs},
+};
 
 /// Runs the guide's test with this command. `manifest` is the name and the text of a file that the language needs.
 fn fails_until_the_bug_is_fixed(command: &[&str], manifest: (&str, &str), failure: i32) {
