@@ -588,7 +588,11 @@ mod tests {
         let nodes = Vec::from_iter((1..=3).map(|n| Node::new(format!("n{n}"), "127.0.0.1")));
         let compare = |target: &RegisteredTarget| {
             let options = Mapping::new();
-            let started = target.service(&options, nodes.clone()).unwrap();
+            // Not every system runs on three nodes.
+            let mut sizes = [3, 2, 1].into_iter().map(|size| &nodes[..size]);
+            let start = |nodes: &[Node]| target.service(&options, nodes.to_vec());
+            let nodes = sizes.find(|nodes| start(nodes).is_ok()).unwrap();
+            let started = start(nodes).unwrap();
             let mut started = started.unwrap().failings();
             started.excuses.retain(|it| !it.why.starts_with("schism "));
             let server = |node: &Node| kit::Server {

@@ -5,7 +5,10 @@
 //! is written to the ledger, which is the run's journal of undo commands. A timer on the node also gets the command, and runs it
 //! if schism dies.
 
+use std::time::Duration;
+
 use control::{Cluster, Command, DataFiles, Node, Processes, RemoteExt, System};
+use serde::{Deserialize, Serialize};
 
 use crate::{
     Capabilities, DeadMan, Faults, Kind, Ledger, Sight,
@@ -23,11 +26,76 @@ done
 exit 0
 "#;
 
+/// The filesystem that decides what a power failure takes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Filesystem {
+    /// schism's model of a disk.
+    #[default]
+    Simulated,
+    /// ext4 in an image.
+    Ext4,
+    /// XFS in an image.
+    Xfs,
+}
+
+impl Filesystem {
+    /// The filesystems of the kernel.
+    pub const REAL: &[Self] = &[Self::Ext4, Self::Xfs];
+
+    /// Returns the word for a configuration.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Simulated => "simulated",
+            Self::Ext4 => "ext4",
+            Self::Xfs => "xfs",
+        }
+    }
+
+    /// Returns the name for people.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Simulated => "the simulated disk",
+            Self::Ext4 => "ext4",
+            Self::Xfs => "XFS",
+        }
+    }
+}
+
+/// What is mounted over the data directories.
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct Medium {
+    /// The filesystem.
+    pub filesystem: Filesystem,
+    /// The age at which the simulated disk keeps a write without a sync. The default is that of Linux.
+    pub write_back: Option<Duration>,
+    /// The largest number of bytes of a directory that are copied after each power failure, for [`Disks::remains`].
+    pub keeps: u64,
+}
+
+impl Medium {
+    /// Returns the options for `schism node fuse mount`. `is_watched` says whether moments or errors need the FUSE filesystem.
+    fn options(&self, is_watched: bool) -> Vec<String> {
+        let mut options = vec![format!("--keep={}", self.keeps)];
+        options.extend(
+            self.write_back
+                .map(|age| format!("--age={}", age.as_millis())),
+        );
+        if self.filesystem != Filesystem::Simulated {
+            options.push(format!("--real={}", self.filesystem.word()));
+            options.extend((!is_watched).then(|| "--bare".to_owned()));
+        }
+        options
+    }
+}
+
 /// The mounts of a run. [`Disks::unmount`] removes them.
 pub struct Disks {
     cluster: Cluster,
-    write_backs: Vec<(String, Command)>,
-    unmounts: Vec<(String, Command)>,
+    /// The node, its copy of schism, and the directory of each mount.
+    mounts: Vec<[String; 3]>,
 }
 
 impl Disks {
@@ -57,15 +125,34 @@ impl Disks {
         cluster: &Cluster,
         system: &dyn System,
         capabilities: &Capabilities,
+        run: (&str, &Ledger, &DeadMan),
+    ) -> Result<Self, String> {
+        Self::mount_on(
+            (&Medium::default(), sight),
+            faults,
+            cluster,
+            system,
+            capabilities,
+            run,
+        )
+    }
+
+    /// Works like [`Disks::mount_for`], with another medium.
+    pub fn mount_on(
+        (medium, sight): (&Medium, &Sight),
+        faults: &Faults,
+        cluster: &Cluster,
+        system: &dyn System,
+        capabilities: &Capabilities,
         (run, ledger, deadman): (&str, &Ledger, &DeadMan),
     ) -> Result<Self, String> {
         let mut disks = Self {
             cluster: cluster.clone(),
-            write_backs: Vec::new(),
-            unmounts: Vec::new(),
+            mounts: Vec::new(),
         };
-        let needed = |kind| matches!(kind, Kind::Disk | Kind::LoseUnsynced);
-        if !sight.files && !faults.0.iter().any(|track| needed(track.fault.kind())) {
+        let has = |kind| faults.0.iter().any(|track| track.fault.kind() == kind);
+        let is_watched = sight.files || has(Kind::Disk);
+        if !is_watched && !has(Kind::LoseUnsynced) {
             return Ok(disks);
         }
         let (Some(data), Some(processes)) = (system.data_files(), system.processes()) else {
@@ -74,24 +161,17 @@ impl Disks {
                 system.name()
             ));
         };
-        let mut mounts = Vec::new();
         for node in cluster.nodes() {
             let helper = capabilities.helper.get(&node.name);
             let helper = helper.ok_or_else(|| format!("schism has not been uploaded to {node}"))?;
             let release = release(helper, run, node, data, processes)?;
             deadman.arm_for_run(&node.name, "disks", &release, ledger)?;
             for dir in data.directories(node) {
-                let fuse = |verb: &str| Command::new([helper, "node", "fuse", verb, &dir]).root();
-                let write_back = fuse("write-back").idempotent();
-                disks.write_backs.push((node.name.clone(), write_back));
-                let unmount = fuse("unmount").idempotent();
-                disks.unmounts.push((node.name.clone(), unmount));
-                let mut mount = fuse("mount").idempotent();
-                mount.argv.extend(["--owner".to_owned(), run.to_owned()]);
-                mounts.push((node.name.clone(), mount));
+                disks.mounts.push([node.name.clone(), helper.clone(), dir]);
             }
         }
-        match disks.each(&mounts) {
+        let options = [medium.options(is_watched), vec![format!("--owner={run}")]];
+        match disks.each("mount", &options.concat()) {
             Ok(()) => Ok(disks),
             Err(why) => {
                 // If unmounting fails, the ledger still has the command that removes the mounts.
@@ -103,20 +183,37 @@ impl Disks {
 
     /// Makes all that the system has written so far durable, whether or not it has synced it.
     pub fn write_back(&self) -> Result<(), String> {
-        self.each(&self.write_backs)
+        self.each("write-back", &[])
     }
 
-    /// Unmounts the filesystems. The system can keep using its open files until it exits, and none of its data is lost.
+    /// Unmounts the filesystems. The system can keep using its open files until it exits, and the simulated disk loses none of its data.
     pub fn unmount(&self) -> Result<(), String> {
-        self.each(&self.unmounts)
+        self.each("unmount", &[])
     }
 
-    fn each(&self, commands: &[(String, Command)]) -> Result<(), String> {
-        for (node, command) in commands {
-            let done = self.cluster.remote(node).run(command);
-            done.map_err(|e| e.to_string())?;
-        }
-        Ok(())
+    /// Returns the path on a node of a tar archive for each of its directories, with at most `most` bytes of files. It has what the last
+    /// power failure left if [`Medium::keeps`] is not zero, and else what is there now. Unmounting removes it.
+    pub fn remains(&self, node: &str, most: u64) -> Result<Vec<String>, String> {
+        let own = self.mounts.iter().filter(|mount| mount[0] == node);
+        own.map(|mount| self.ask(mount, "remains", &[format!("--most={most}")]))
+            .collect()
+    }
+
+    fn each(&self, verb: &str, options: &[String]) -> Result<(), String> {
+        let mut mounts = self.mounts.iter();
+        mounts.try_for_each(|mount| self.ask(mount, verb, options).map(drop))
+    }
+
+    fn ask(
+        &self,
+        [node, helper, dir]: &[String; 3],
+        verb: &str,
+        options: &[String],
+    ) -> Result<String, String> {
+        let mut command = Command::new([helper, "node", "fuse", verb, dir]);
+        command.argv.extend_from_slice(options);
+        let done = self.cluster.remote(node).run(&command.root().idempotent());
+        done.map(|output| output.text()).map_err(|e| e.to_string())
     }
 }
 

@@ -41,7 +41,7 @@ mod upload;
 
 pub use at::{Aim, Place, Shape};
 pub use deadman::{DeadMan, UnusedTimers};
-pub use disks::Disks;
+pub use disks::{Disks, Filesystem, Medium};
 pub use duration::{BadTime, Time, TimeRange};
 pub use environments::Environments;
 pub use excuses::{Allowance, Lasts};

@@ -8,7 +8,7 @@ use crate::{
     FaultView, FindingView, Report,
     escape::{DOCUMENT, PROSE, inert, inert_lines, markdown, mute_commands},
     finding::rerun,
-    logs::{Excerpt, wall_clock},
+    logs::{Excerpt, Restart, message, wall_clock},
     models::words,
     number::{count, list, nanos, span},
     summary::proof,
@@ -21,6 +21,14 @@ const MAX_FINDINGS: usize = 3;
 const MAX_STEPS: usize = 20;
 /// The largest number of other findings that are named.
 const MAX_OTHERS: usize = 10;
+
+/// The largest number of power failures whose losses are listed, and of lines for a fault.
+const MAX_FAILURES: usize = 3;
+const MAX_TOLD: usize = 40;
+/// The largest number of characters of an error in the title.
+const TITLE: usize = 160;
+/// The kind of fault that loses unsynced data.
+const POWER: &str = "lose-unsynced";
 
 /// What a bug report says beyond the [`Report`]. All texts are plain.
 #[derive(Debug, Clone, Default)]
@@ -44,6 +52,28 @@ pub struct Facts {
     pub rate: Option<String>,
     /// A configuration that repeats the run, as YAML.
     pub recipe: Option<String>,
+    /// What the server has said of each finding, by the finding's number.
+    pub errors: BTreeMap<usize, Said>,
+    /// The command line and the configuration files of the first node's server.
+    pub configuration: Option<String>,
+    /// What the nodes have told of each fault, such as the commands of a chore. Each line comes with the name of its node.
+    pub told: BTreeMap<FaultId, Vec<(String, String)>>,
+    /// What decides the losses of a power failure, in Markdown.
+    pub disk: String,
+    /// Sentences about the copies of the data directories.
+    pub remains: Option<String>,
+    /// The tries on real filesystems: `ext4: 2 of 2, XFS: 0 of 2`.
+    pub filesystems: Option<String>,
+}
+
+/// What a server has said of its failure.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub enum Said {
+    /// The line of its log that says why its process ended.
+    Last(String),
+    /// Its answer to the health check.
+    Answer(String),
 }
 
 /// A kind of fault, in words for someone who would cause it by hand.
@@ -70,10 +100,18 @@ pub fn page(report: &Report, facts: &Facts) -> Option<String> {
     let mut out = format!(
         "# {}: {}\n\n",
         markdown(&meta.target),
-        markdown(&first.finding.title)
+        text(&title(report, facts, first))
     );
     out.push_str(&setup(report, facts));
     out.push_str(&format!("\n## Steps\n\n{}", steps(report, facts, first)));
+    out.push_str(&losses(report, facts, first));
+    if let Some(restart) = Restart::of(report, first) {
+        let lines = block("text", &restart.lines.join("\n"));
+        out.push_str(&format!(
+            "\n## After the restart\n\n{}\n\n{lines}",
+            text(&restart.caption)
+        ));
+    }
     out.push_str(&finding(report, first, "##"));
     for view in further {
         out.push_str(&format!(
@@ -96,9 +134,61 @@ pub fn page(report: &Report, facts: &Facts) -> Option<String> {
         }
     }
     let until = shown.iter().map(|view| view.finding.until).max()?;
+    if let Some((configuration, node)) = facts.configuration.as_ref().zip(meta.nodes.first()) {
+        let (node, lines) = (text(node), block("text", configuration));
+        out.push_str(&format!("\n## Configuration\n\nThe command line and the files of {node}, when it first served:\n\n{lines}"));
+    }
     out.push_str(&assumptions(report, facts, until));
     out.push_str(&repeating(report, facts));
     Some(mute_commands(&out))
+}
+
+/// Returns the title: the server's own error if it has given one, and what the test has seen.
+fn title(report: &Report, facts: &Facts, view: &FindingView) -> String {
+    let complaint = || Restart::of(report, view)?.complaint;
+    let error = match facts.errors.get(&view.number) {
+        Some(Said::Last(line)) => message(line),
+        Some(Said::Answer(answer)) => complaint().unwrap_or_else(|| answer.clone()),
+        None => return view.finding.title.clone(),
+    };
+    format!("“{}” ({})", inert(&error, TITLE), view.finding.title)
+}
+
+/// Returns the section that lists what the last power failures before a finding took.
+fn losses(report: &Report, facts: &Facts, view: &FindingView) -> String {
+    let mut failures = faults_until(report, view.finding.until);
+    failures.retain(|fault| fault.span.kind == POWER && facts.told.contains_key(&fault.span.id));
+    let mut out = String::new();
+    for fault in &failures[failures.len().saturating_sub(MAX_FAILURES)..] {
+        for node in &fault.span.nodes {
+            if let Some(lines) = told(facts, fault, node) {
+                let (when, node) = (moment(report, fault.span.began), text(node));
+                out.push_str(&format!(
+                    "{when}, from the data directory of {node}:\n\n{lines}\n"
+                ));
+            }
+        }
+    }
+    out.extend(facts.remains.iter().map(|remains| text(remains) + "\n"));
+    match out.is_empty() {
+        true => out,
+        false => format!("\n## What the power failure took\n\n{}\n", out.trim_end()),
+    }
+}
+
+/// Returns what a node has told of a fault, as a block.
+fn told(facts: &Facts, fault: &FaultView, node: &str) -> Option<String> {
+    let own = facts
+        .told
+        .get(&fault.span.id)?
+        .iter()
+        .filter(|(teller, _)| teller == node);
+    let mut lines = Vec::from_iter(own.map(|(_, line)| line.clone()));
+    if let more @ 1.. = lines.len().saturating_sub(MAX_TOLD) {
+        lines.truncate(MAX_TOLD);
+        lines.push(format!("… and {more} more in faults.jsonl"));
+    }
+    (!lines.is_empty()).then(|| block("text", &lines.join("\n")))
 }
 
 /// Escapes a text that has not been through the [`Report`].
@@ -166,6 +256,12 @@ fn setup(report: &Report, facts: &Facts) -> String {
             format!("it came again in {}", text(rate))
         });
     out.push_str(&format!("- **How often:** {rate}\n"));
+    if let Some(filesystems) = &facts.filesystems {
+        out.push_str(&format!(
+            "- **On real filesystems:** {}\n",
+            text(filesystems)
+        ));
+    }
     out
 }
 
@@ -248,6 +344,14 @@ fn step(report: &Report, facts: &Facts, fault: &FaultView, until: Nanos) -> Stri
     if !record.took_effect() {
         out.push_str(" The test could not confirm that this fault took effect.");
     }
+    for node in record.nodes.iter().filter(|_| record.kind != POWER) {
+        if let Some(commands) = told(facts, fault, node) {
+            // The block belongs to the item of the list, whose number may have two digits.
+            out.push('\n');
+            out.extend(commands.lines().map(|line| format!("\n    {line}")));
+            out.push('\n');
+        }
+    }
     out
 }
 
@@ -294,7 +398,13 @@ fn assumptions(report: &Report, facts: &Facts, until: Nanos) -> String {
     let mut out = "\n## What the faults assume\n\n".to_owned();
     for kind in BTreeSet::from_iter(faults.iter().map(|fault| &fault.span.kind)) {
         if let Some(words) = facts.faults.get(kind) {
-            out.push_str(&format!("- {}: {}\n", code(kind), words.assumes));
+            let disk = if kind == POWER {
+                facts.disk.as_str()
+            } else {
+                ""
+            };
+            let line = format!("- {}: {} {disk}", code(kind), words.assumes);
+            out.push_str(&format!("{}\n", line.trim_end()));
         }
     }
     out
@@ -309,7 +419,7 @@ fn repeating(report: &Report, facts: &Facts) -> String {
     );
     if let Some(recipe) = &facts.recipe {
         out.push_str(&format!(
-            " Save this as `bug.yaml`, and run `schism run bug.yaml`. The system's timing differs between runs, so it may take \
+            " Save this as `bug.yaml` beside the folder of runs, and run `schism run bug.yaml`. The system's timing differs between runs, so it may take \
              several.\n\n{}",
             block("yaml", recipe)
         ));

@@ -1,6 +1,7 @@
 //! The result of a hunt, and its page: the bugs first, then what was tried. The page loads nothing and runs no script.
 
 mod covered;
+mod filesystems;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -11,7 +12,10 @@ use askama::Template;
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 
-pub use self::covered::Covered;
+pub use self::{
+    covered::Covered,
+    filesystems::{Trial, Trials},
+};
 use crate::{
     across::{Ending, Fingerprint, POLICY},
     escape::{PROSE, inert},
@@ -56,6 +60,8 @@ pub struct Hunt {
     pub covered: Option<Covered>,
     /// What the runs saw of the nodes without failing for it.
     pub leads: Vec<Lead>,
+    /// The tries on real filesystems of the bugs that need a power failure, by their ids.
+    pub filesystems: BTreeMap<String, Trials>,
 }
 
 /// Warnings of one kind about the nodes: like lines in their logs, or failures that were excused and have like last words.
@@ -202,6 +208,26 @@ impl Hunt {
         self.bugs.iter().filter(|b| b.standing == standing).count() as u64
     }
 
+    /// Returns the tries of a bug on real filesystems, if it needs a power failure.
+    pub fn trials(&self, bug: &Bug) -> Option<&Trials> {
+        self.filesystems.get(bug.id.as_str())
+    }
+
+    /// Returns the bugs, the most serious first. Among equals, those that real filesystems show come first, and those of the simulated
+    /// disk alone last.
+    pub fn ranked(&self) -> Vec<&Bug> {
+        let mut bugs = Vec::from_iter(&self.bugs);
+        bugs.sort_by_key(|bug| {
+            let is = |test: fn(&Trials) -> bool| self.trials(bug).is_some_and(test);
+            (
+                bug.standing,
+                !is(Trials::have_shown),
+                is(Trials::are_in_vain),
+            )
+        });
+        bugs
+    }
+
     /// Returns the result in a few words: `2 bugs in etcd 3.4.23`.
     pub fn headline(&self) -> String {
         let bugs = match (self.count(Standing::New), self.count(Standing::Known)) {
@@ -244,8 +270,7 @@ impl Hunt {
 
     /// Returns the page. It belongs in a folder two levels below the folder of runs.
     pub fn page(&self, map: &Map) -> String {
-        let mut bugs = Vec::from_iter(&self.bugs);
-        bugs.sort_by_key(|bug| bug.standing);
+        let bugs = self.ranked();
         let mut ways = Vec::from_iter(map.values().flat_map(BTreeMap::keys));
         ways.sort();
         ways.dedup();
@@ -322,6 +347,16 @@ impl Page<'_> {
 
     fn is_reported(&self, bug: &Bug) -> bool {
         bug.standing != Standing::Documented
+    }
+
+    /// Returns the commands that repeat and accept a bug.
+    fn commands(&self, bug: &Bug) -> String {
+        let id = self.link(&bug.run);
+        let id = id.rsplit('/').next().unwrap_or_default();
+        format!(
+            "schism repro {id}\nschism accept {}",
+            inert(bug.id.as_str(), PROSE)
+        )
     }
 
     fn tiles(&self) -> Vec<(String, &'static str)> {
@@ -444,6 +479,7 @@ mod tests {
         assert!(at(">bad<") < at(">meant<") && at(">meant<") < at("id=\"moments\""));
         assert!(at(">meant<") < at("id=\"leads\"") && at("id=\"leads\"") < at("id=\"excused\""));
         assert!(page.contains("4 of 5") && page.contains("not reached 2"));
+        assert!(page.contains("schism repro x\nschism accept "));
         for bad in ["<script", "\u{202e}", "../../../"] {
             assert!(!page.contains(bad), "{bad}");
         }

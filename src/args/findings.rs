@@ -30,6 +30,9 @@ pub(crate) struct ReproArgs {
     /// Violation to look for, such as stale-read. Default: any that the run found; for a file, those that it names, or else any.
     #[arg(long, value_name = "CODE")]
     pub(crate) class: Option<String>,
+    /// Let the power fail on this filesystem: ext4 or xfs in an image, or simulated. Default: that of the run.
+    #[arg(long, value_name = "NAME", value_parser = |word: &str| serde_yaml::from_str::<nemesis::Filesystem>(word))]
+    pub(crate) filesystem: Option<nemesis::Filesystem>,
     /// Write the configuration, including the recorded faults, to a file, and run nothing.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["first", "json"])]
     pub(crate) write: Option<PathBuf>,

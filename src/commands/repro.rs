@@ -1,5 +1,6 @@
 //! `schism repro`: repeats a run several times, and reports how often the same violation appears.
 
+use nemesis::Filesystem;
 use serde_json::json;
 use subject::exit::{Exit, Failure};
 
@@ -13,7 +14,15 @@ use crate::{
 
 /// Repeats the run.
 pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failure> {
-    let replay = Replay::of(&args.what, args.class.as_deref(), terminal)?;
+    let mut replay = Replay::of(&args.what, args.class.as_deref(), terminal)?;
+    if let Some(filesystem) = args.filesystem {
+        if !replay.loses_power() {
+            return Err(Failure::usage(
+                "--filesystem matters only for a run with the fault lose-unsynced",
+            ));
+        }
+        replay = replay.on(filesystem)?;
+    }
     let config = replay.config()?;
     if let Some(file) = &args.write {
         replay.write(file)?;
@@ -67,13 +76,19 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
         (None, 0) if rate.tries == 0 => Exit::Infrastructure,
         (None, 0) => Exit::Unknown,
     };
+    let mut learned = bug::Learned::default();
+    match args.filesystem {
+        None => learned.rate = Some(rate),
+        Some(Filesystem::Simulated) => {}
+        Some(real) => learned.trials.push(bug::trial(real, rate)),
+    }
     // Tries that end at the first hit, or that look for something else, give no rate for the run's bug report.
     if rate.tries > 0
         && !args.first
         && !std::path::Path::new(&args.what).is_file()
         && args.class.is_none()
         && let Ok(dir) = terminal.store()?.resolve(&replay.name)
-        && let Err(failure) = bug::rewrite(&dir, rejudge::split(&args.what).1, rate, None, terminal)
+        && let Err(failure) = bug::rewrite(&dir, rejudge::split(&args.what).1, learned, terminal)
     {
         terminal.say(&format!("{} does not have the rate: {failure}\n", bug::BUG));
     }

@@ -26,6 +26,8 @@ run:
   log_patterns: []       # regular expressions for further leads in the logs
   availability: 0        # the share of the calls that must succeed: a number from 0 to 1, or total
   long_after: 256        # megabytes of journal after which it is compressed, and the run is checked in stretches
+  filesystem: simulated  # what decides the losses of lose-unsynced: schism's model of a disk, or ext4 or xfs in an image
+  write_back: 35s        # the age at which the simulated disk keeps a write that was not synced, as Linux does
   synced_start: false    # lose-unsynced spares what was written before the workload began, as on a cluster that has run for a while
 
 cases: []                # [{ workload: register, faults: [none, partition+kill], seeds: 3 }]: if any cases are listed, they run instead of the single workload and faults above

@@ -332,6 +332,10 @@ pub(crate) struct RunConfig {
     pub(crate) availability: f64,
     /// The megabytes of journal after which it is compressed, and the run is checked in stretches.
     pub(crate) long_after: u64,
+    /// What decides the losses of a power failure.
+    pub(crate) filesystem: nemesis::Filesystem,
+    /// The age at which the simulated disk keeps a write that was not synced.
+    pub(crate) write_back: Time,
     /// True if a power failure cannot lose what the system wrote before the workload began.
     pub(crate) synced_start: bool,
 }
@@ -540,7 +544,7 @@ mod tests {
         assert_eq!(
             complaint("version: 1\nrun:\n  tyme: 5s\n"),
             "DIR/x.yaml:3:3: run: unknown key `tyme`; did you mean `time`?\n\n  3 |   tyme: 5s\n    |   ^\n\n\
-             keys here: time, concurrency, rate, reads, op_timeout, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns, availability, long_after, synced_start"
+             keys here: time, concurrency, rate, reads, op_timeout, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns, availability, long_after, filesystem, write_back, synced_start"
         );
     }
 

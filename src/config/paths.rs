@@ -128,21 +128,29 @@ impl Layers {
         layers
     }
 
-    /// Returns the layers for a configuration that is written to `file`. The path of the adapter is then relative to that file, so
-    /// that both can be committed together.
+    /// Returns the layers for a configuration that is written to `file`. Its paths are then relative to that file, so that all can be
+    /// committed together.
     pub(crate) fn for_file(&self, file: &Path) -> Self {
-        let relative = || {
+        let relative = |path: &str| {
             let from = std::path::absolute(file)
                 .ok()?
                 .parent()?
                 .canonicalize()
                 .ok()?;
-            Some(way(
-                &from,
-                &Path::new(self.adapter_path()?).canonicalize().ok()?,
-            ))
+            Some(way(&from, &Path::new(path).canonicalize().ok()?))
         };
-        self.with_adapter(relative())
+        let mut layers = self.with_adapter(self.adapter_path().and_then(relative));
+        for key in PATHS {
+            if let Some(Value::String(path)) =
+                key.split('.').try_fold(&mut layers.tree, Value::get_mut)
+                && path.starts_with('/')
+                && let Some(way) = relative(path)
+            {
+                // Without a slash, `upgrade_to` would be a version.
+                *path = Path::new(".").join(way).display().to_string();
+            }
+        }
+        layers
     }
 
     /// Changes the adapter to its copy in a run's directory, unless the recorded path still leads to the adapter `name`. Returns the

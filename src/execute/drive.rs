@@ -155,9 +155,8 @@ pub(crate) fn run(ready: Ready, sight: Sight, ui: &Arc<Ui>) -> Result<Concluded,
         faults: record.faults,
         logs: logs::read(dir.path()),
         health: Health::read(dir.path())?,
-        judged: None,
         sifted: driven.sifted,
-        focus: None,
+        ..Circumstances::default()
     };
     let (report, unwritten) = judge(&dir, circumstances, &signals)?;
     broken.extend(unwritten);

@@ -4,7 +4,7 @@
 use std::{path::Path, sync::Arc, time::Duration};
 
 use control::{Cluster, System};
-use nemesis::{Disks, Environments, Ledger, Sight, heal_ledger};
+use nemesis::{Disks, Environments, Ledger, Medium, Sight, heal_ledger};
 use runner::store::META;
 use subject::{
     exit::{Exit, Failure},
@@ -15,9 +15,10 @@ use super::drive::{self, Concluded, Ready};
 use crate::{
     args::Loudness,
     cluster::namespaces,
+    config::NodeSource,
     output::{complaints::Complaints, ui::Ui},
     process::{bug_report, current_exe::ourselves, signals::Signals},
-    recorded::logs,
+    recorded::{logs, remains, server_settings},
 };
 
 /// The folder in which adapter programs write their errors, inside the run's directory.
@@ -58,6 +59,11 @@ pub(super) fn serve(mut ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure
         for missing in logs::collect(&cluster, &*system, &dir) {
             ui.note(&missing);
         }
+    }
+    if let Ok(Concluded { report, .. }) = &concluded
+        && let Err(e) = remains::collect(&disks, &cluster, report, &dir)
+    {
+        ui.note(&format!("could not keep the damaged data: {e}"));
     }
     if concluded.as_ref().is_err_and(|e| e.exit == Exit::Bug) {
         heal_after_a_bug(&ledger, &cluster, ui);
@@ -124,8 +130,12 @@ fn lay(ready: &Ready, sight: &Sight) -> Result<(Disks, Environments), Failure> {
     .map_err(|e| {
         Failure::infrastructure(format!("cannot prepare libfaketime for the processes: {e}"))
     })?;
-    let disks = Disks::mount_for(
-        sight,
+    let mut medium = Medium::default();
+    medium.filesystem = ready.config.run.filesystem;
+    medium.write_back = Some(ready.config.run.write_back.0);
+    medium.keeps = remains::kept_each_time(&ready.config);
+    let disks = Disks::mount_on(
+        (&medium, sight),
         &ready.config.faults,
         &ready.cluster,
         &**ready.service.system(),
@@ -178,6 +188,9 @@ fn start(
         .prepare(&ready.service, &ready.settings, cluster.nodes())?;
     if ready.config.run.synced_start {
         disks.write_back().map_err(Failure::infrastructure)?;
+    }
+    if ready.config.source == NodeSource::Machines {
+        server_settings::collect(cluster, &**system, &ready.dir);
     }
     ready.meta.target_version = system.version(cluster).ok();
     ready.dir.write_json(META, &ready.meta)?;

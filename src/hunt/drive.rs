@@ -351,7 +351,7 @@ impl<'a> Drive<'a> {
         };
         let made = std::cell::Cell::new(0);
         let run = |layers: &Layers, seed: Seed| -> Result<Option<Outcome>, Failure> {
-            if self.signals.exit().is_some() {
+            if self.signals.exit().is_some() || self.left().is_zero() {
                 return Ok(None);
             }
             made.set(made.get() + 1);
@@ -371,8 +371,11 @@ impl<'a> Drive<'a> {
         let examined = examine::examine(&task, &run, &self.aside());
         let mut state = self.state();
         state.examining = state.examining - allowed + began.elapsed();
-        let bug = &mut state.tally.record.hunt.bugs[bug];
-        examined.iter().for_each(|examined| examined.enter(bug));
+        let hunt = &mut state.tally.record.hunt;
+        examined
+            .iter()
+            .for_each(|examined| examined.enter(hunt, bug));
+        let bug = &hunt.bugs[bug];
         let failure = examined.map_or_else(Some, |examined| examined.failure);
         if let Some(failure) = &failure {
             let why = inert(&failure.message, 500);
@@ -381,7 +384,10 @@ impl<'a> Drive<'a> {
         }
         self.screen.emit("bug", json!(bug));
         let (title, rate) = (inert(&bug.title, 200), bug.rate());
-        let word = bug.standing.word();
+        let trials = hunt
+            .trials(bug)
+            .map(|it| format!("; {}", inert(&it.words(), 500)));
+        let (word, rate) = (bug.standing.word(), rate + &trials.unwrap_or_default());
         self.screen
             .note(&format!("         {word} {}: {title}; {rate}", bug.id));
         self.save(&mut state)?;
@@ -416,12 +422,12 @@ impl<'a> Drive<'a> {
         }
         let exit = exit(found);
         let hunt = &state.tally.record.hunt;
-        let mut bugs = hunt.bugs.clone();
+        let mut bugs = hunt.ranked();
         bugs.sort_by_key(|bug| std::cmp::Reverse(bug.standing));
         let runs = self.terminal.runs();
         let mut text = String::from_iter(
             bugs.iter()
-                .map(|bug| format!("\n{}", screen::entry(bug, runs))),
+                .map(|bug| format!("\n{}", screen::entry(hunt, bug, runs))),
         );
         if let Some(failure) = failure {
             text.push_str(&format!(
@@ -457,6 +463,7 @@ impl<'a> Drive<'a> {
             "system": hunt.system, "version": hunt.version, "clusters": hunt.clusters.len(),
             "moments": state.tally.memory.moments.len(), "bugs": hunt.bugs,
             "stopped": hunt.stopped, "covered": hunt.covered, "leads": hunt.leads,
+            "filesystems": hunt.filesystems,
         });
         self.screen.emit("verdict", verdict);
         // The overview still lists the runs that were deleted.

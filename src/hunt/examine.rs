@@ -1,10 +1,11 @@
-//! Repeats a new bug on fresh clusters, makes it smaller, and writes its `schism.yaml` and `bug.md`.
+//! Repeats a new bug on fresh clusters, makes it smaller, tries it on real filesystems, and writes its `schism.yaml` and `bug.md`.
 
 use std::time::Instant;
 
 use generator::Seed;
 use history::Nanos;
-use reports::hunt::{Bug, Standing};
+use nemesis::Filesystem;
+use reports::hunt::{Hunt, Standing, Trial, Trials};
 use runner::store::RunDir;
 use subject::exit::Failure;
 
@@ -23,6 +24,8 @@ use crate::{
 
 /// The greatest number of moments in a script that are all taken for causes of its bug.
 const CAUSES: usize = 2;
+/// The number of tries on each real filesystem.
+const ON_EACH: usize = 2;
 
 /// A function that makes a run. It returns `None` if the user has stopped the hunt.
 type Run<'a> = dyn Fn(&Layers, Seed) -> Result<Option<Outcome>, Failure> + 'a;
@@ -38,6 +41,7 @@ pub(super) struct Task<'a> {
     pub(super) options: &'a [String],
     /// The number of fresh clusters for each candidate.
     pub(super) tries: u32,
+    /// The time at which shrinking ends. The tries on real filesystems may come after it.
     pub(super) deadline: Instant,
 }
 
@@ -48,6 +52,8 @@ pub(super) struct Examined {
     dir: RunDir,
     recipe: String,
     moments: Vec<String>,
+    /// The tries on real filesystems, if the bug needs a power failure.
+    trials: Option<Trials>,
     /// The error that ended the tries early.
     pub(super) failure: Option<Failure>,
 }
@@ -90,9 +96,24 @@ pub(super) fn examine(
         }) => (replay, rate, shown.dir, shown.findings.first().copied()),
         None => (whole, missed, task.dir.clone(), Some(first)),
     };
-    let recipe = recipe(&replay)?;
+    let is_simulated = replay.config()?.run.filesystem == Filesystem::Simulated;
+    let trials =
+        (rate.hits > 0 && failure.is_none() && is_simulated && replay.loses_power()).then(|| {
+            let mut trials = Trials::default();
+            let each = Filesystem::REAL.iter();
+            trials
+                .0
+                .extend(each.map(|it| trial(&replay, *it, &attempt, terminal)));
+            trials
+        });
+    let learned = bug::Learned {
+        rate: Some(rate),
+        recipe: Some(recipe(&replay, &bug::recipe_file(&dir))?),
+        trials: trials.clone().unwrap_or_default().0,
+    };
+    let recipe = recipe(&replay, &dir.path().join(DEFAULT_FILE))?;
     dir.write_text(DEFAULT_FILE, &recipe)?;
-    bug::rewrite(&dir, number, rate, Some(&recipe), terminal)?;
+    bug::rewrite(&dir, number, learned, terminal)?;
     let mut moments = replay.moments()?;
     if rate.hits == 0 || moments.len() > CAUSES {
         moments.clear();
@@ -102,19 +123,45 @@ pub(super) fn examine(
         dir,
         recipe,
         moments,
+        trials,
         failure,
     })
 }
 
+/// Tries a bug on a real filesystem.
+fn trial(
+    replay: &Replay,
+    filesystem: Filesystem,
+    attempt: &dyn Fn(&Replay) -> Result<Tried, Failure>,
+    terminal: &Terminal,
+) -> Trial {
+    let mut rate = Rate::default();
+    let mut once = || match attempt(&replay.on(filesystem)?)? {
+        Tried::Judged { hits, dir, .. } => {
+            rate.add(!hits.is_empty());
+            discard(&dir, terminal)
+        }
+        Tried::Broken(why) => Err(Failure::infrastructure(why)),
+        Tried::Interrupted => Err(Failure::infrastructure("the hunt ended first")),
+    };
+    let hindrance = (0..ON_EACH).try_for_each(|_| once()).err();
+    let mut trial = bug::trial(filesystem, rate);
+    trial.hindrance = hindrance.map(|failure| failure.message);
+    trial
+}
+
 impl Examined {
-    /// Writes the result into the entry of the bug.
-    pub(super) fn enter(&self, bug: &mut Bug) {
+    /// Writes the result into the entry of the bug at this position.
+    pub(super) fn enter(&self, hunt: &mut Hunt, bug: usize) {
+        let bug = &mut hunt.bugs[bug];
         // Another job may have confirmed the bug meanwhile.
         if self.rate.hits < bug.hits {
             return;
         }
         bug.tries = self.rate.tries + if self.rate.hits == 0 { bug.tries } else { 0 };
         bug.hits = self.rate.hits;
+        hunt.filesystems
+            .extend(self.trials.clone().map(|it| (bug.id.to_string(), it)));
         bug.run = path_of(&self.dir);
         bug.recipe = Some(self.recipe.clone());
         if self.rate.hits > 0 {

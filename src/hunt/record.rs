@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use nemesis::Coverage;
-use reports::hunt::{Bug, Hunt, Map, Standing};
+use reports::hunt::{Bug, Hunt, Map, Standing, Trials};
 use runner::store::{RunDir, Store, is_run_id, safe_name};
 use serde::{Deserialize, Serialize};
 use subject::exit::Failure;
@@ -75,6 +75,11 @@ impl Record {
         }
         for lead in &theirs.leads {
             lead.clone().join(&mut ours.leads);
+        }
+        for (bug, trials) in &theirs.filesystems {
+            if !ours.filesystems.get(bug).is_some_and(Trials::have_shown) {
+                ours.filesystems.insert(bug.clone(), trials.clone());
+            }
         }
         ours.clusters.extend(theirs.clusters.iter().cloned());
         for (moment, second) in &theirs.discoveries {
@@ -204,11 +209,11 @@ pub(crate) fn merge(
         let map = map(&sum.moments);
         write(&page, &hunt.page(&map))?;
         for bug in hunt
-            .bugs
-            .iter()
+            .ranked()
+            .into_iter()
             .filter(|b| b.standing != Standing::Documented)
         {
-            terminal.say(&screen::entry(bug, store.root()));
+            terminal.say(&screen::entry(hunt, bug, store.root()));
         }
         let (headline, work) = (hunt.headline(), hunt.work(&map));
         let (rest, page) = (screen::besides(hunt, &map), page.display());

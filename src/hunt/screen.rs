@@ -111,7 +111,7 @@ impl Screen {
 }
 
 /// Returns the entry of a bug. `runs` is the folder of runs.
-pub(super) fn entry(bug: &Bug, runs: &Path) -> String {
+pub(super) fn entry(hunt: &Hunt, bug: &Bug, runs: &Path) -> String {
     let folder = runs.join(&bug.run).display().to_string();
     let glyph = match bug.standing {
         Standing::New | Standing::Known => "✗",
@@ -125,6 +125,10 @@ pub(super) fn entry(bug: &Bug, runs: &Path) -> String {
         lines.push(format!("    {}", bug.explanation));
         lines.extend(bug.moments.iter().map(|it| format!("    moment  {it}")));
         lines.push(format!("    rate    {}", bug.rate()));
+        lines.extend(
+            hunt.trials(bug)
+                .map(|it| format!("    disks   {}", it.words())),
+        );
         // A full disk may have kept the report from being written.
         if runs.join(&bug.run).join(BUG).exists() {
             lines.push(format!("    report  {folder}/{BUG}"));

@@ -271,7 +271,8 @@ impl Ui {
         }
         drop(state);
         self.emit("fault", json!(event));
-        let detail = inert(&event.detail, VALUE);
+        let told = format!("\n{}", history::fault::TOLD);
+        let detail = inert(event.detail.split(&told).next().unwrap_or_default(), VALUE);
         match (event.step, event.ok) {
             (FaultStep::Inject, true) => drop(self.line(&format!("{name}: injected"))),
             (FaultStep::Verify, true) => drop(self.line(&format!("{name}: verified, {detail}"))),

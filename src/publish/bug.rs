@@ -1,23 +1,31 @@
 //! Collects what `bug.md` says beyond the report of a run: settings, notes on faults, and how to repeat the finding.
 
-use std::path::PathBuf;
+use std::{collections::BTreeMap, path::PathBuf};
 
-use history::fault::FaultStep;
-use nemesis::Kind;
-use reports::{Report, bug::Facts};
+use checkers::health::{CRASHED, NO_RECOVERY, NO_RESTART};
+use history::{Nanos, fault::FaultStep};
+use nemesis::{Arrangement, Filesystem, Kind};
+use reports::{
+    Report,
+    bug::{Facts, Said},
+    hunt::{Trial, Trials},
+};
 use runner::store::RunDir;
 use serde::{Deserialize, Serialize};
 use serde_yaml::Value;
 use subject::{
     exit::Failure,
-    record::{FAULTS, fault_events},
+    health::{Entry, HEALTH},
+    record::{FAULTS, LEDGER, fault_events, lines},
 };
 
 use super::{fault_words, rate::Rate, rejudge};
 use crate::{
     config::{Config, Layers, NodeSource},
     output::terminal::Terminal,
+    recorded::{remains, server_settings},
     registry,
+    repeat::{recipe::recipe, replay::Replay},
 };
 
 /// The file name of the bug report.
@@ -25,13 +33,37 @@ pub(crate) const BUG: &str = "bug.md";
 /// The file that keeps [`Repeats`], so that `schism report` writes the same bug report again.
 const REPEATS: &str = "repeats.json";
 
+/// The largest number of faults that a recipe lists one by one.
+const LINES: usize = 20;
+
 /// What later runs have shown about a finding.
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 struct Repeats {
     finding: Option<usize>,
     hits: u32,
     tries: u32,
     recipe: Option<String>,
+    #[serde(default)]
+    trials: Trials,
+}
+
+/// What some later runs have shown.
+#[derive(Default)]
+pub(crate) struct Learned {
+    /// How often the finding came again.
+    pub(crate) rate: Option<Rate>,
+    /// The text of a configuration that repeats it.
+    pub(crate) recipe: Option<String>,
+    /// The tries on real filesystems.
+    pub(crate) trials: Vec<Trial>,
+}
+
+/// Returns the entry for tries on a real filesystem.
+pub(crate) fn trial(filesystem: Filesystem, rate: Rate) -> Trial {
+    let mut trial = Trial::default();
+    trial.filesystem = filesystem.name().to_owned();
+    (trial.hits, trial.tries) = (rate.hits, rate.tries);
+    trial
 }
 
 fn repeats(dir: &RunDir) -> Option<Repeats> {
@@ -39,22 +71,24 @@ fn repeats(dir: &RunDir) -> Option<Repeats> {
 }
 
 /// Writes the bug report of a finished run again, and returns its path. It then begins with the finding of this number (by
-/// default the first), says that it came again at this `rate`, and shows `recipe`, the text of a configuration that repeats it.
-/// Without a recipe, it shows an earlier one, or else the settings of the run that differ from the defaults.
+/// default the first), and has what was `learned` in place of what was known before.
 pub(crate) fn rewrite(
     dir: &RunDir,
     finding: Option<usize>,
-    rate: Rate,
-    recipe: Option<&str>,
+    learned: Learned,
     terminal: &Terminal,
 ) -> Result<PathBuf, Failure> {
     let report = rejudge::run(dir, terminal)?.report;
-    let repeats = Repeats {
-        finding,
-        hits: rate.hits,
-        tries: rate.tries,
-        recipe: recipe.map(str::to_owned).or_else(|| repeats(dir)?.recipe),
-    };
+    let mut repeats = repeats(dir).unwrap_or_default();
+    repeats.finding = finding;
+    if let Some(rate) = learned.rate {
+        (repeats.hits, repeats.tries) = (rate.hits, rate.tries);
+    }
+    repeats.recipe = learned.recipe.or(repeats.recipe);
+    for trial in learned.trials {
+        (repeats.trials.0).retain(|it| it.filesystem != trial.filesystem);
+        repeats.trials.0.push(trial);
+    }
     dir.write_json(REPEATS, &repeats)?;
     let page = page(dir, &report).ok_or_else(|| rejudge::no_finding(&dir.id(), 1, &report))?;
     dir.write_text(BUG, &page)?;
@@ -70,13 +104,27 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
         && let Ok(config) = layers.config()
     {
         describe(&config, &mut facts);
-        facts.recipe = serde_yaml::to_string(&layers.changed()).ok();
+        facts.recipe = recipe_of(dir, report, &layers, &config);
+        // Earlier releases recorded no such age, and lost writes of any.
+        let is_aged = report.meta.config.contains("write_back:");
+        facts.disk = fault_words::of_disk(
+            config.run.filesystem,
+            is_aged.then_some(config.run.write_back),
+        );
+        facts.remains = remains_of(dir, &config);
     }
     let words = |kind: &Kind| (kind.word().to_owned(), fault_words::of(*kind));
     facts.faults = Kind::ALL.iter().map(words).collect();
-    let events = fault_events(&dir.path().join(FAULTS))
-        .unwrap_or_default()
-        .into_iter();
+    facts.configuration = server_settings::read(dir.path());
+    facts.errors = errors(dir, report);
+    let events = fault_events(&dir.path().join(FAULTS)).unwrap_or_default();
+    for event in &events {
+        for (node, line) in event.told() {
+            let told = facts.told.entry(event.fault).or_default();
+            told.push((node.to_owned(), line.to_owned()));
+        }
+    }
+    let events = events.into_iter();
     let plans = events.filter(|e| e.step == FaultStep::Plan && e.ok && !e.detail.is_empty());
     facts.notes = plans.map(|plan| (plan.fault, plan.detail)).collect();
     if let Some(Repeats {
@@ -84,13 +132,89 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
         hits,
         tries,
         recipe,
+        trials,
     }) = repeats(dir)
     {
+        facts.filesystems = (!trials.0.is_empty()).then(|| trials.words());
         facts.finding = finding;
         facts.rate = (tries > 0).then(|| Rate { hits, tries }.to_string());
         facts.recipe = recipe.or(facts.recipe);
     }
     reports::bug::page(report, &facts)
+}
+
+/// Returns the file to whose folder the paths of a bug report's recipe are relative: the folder in which the runs are kept.
+pub(crate) fn recipe_file(dir: &RunDir) -> PathBuf {
+    let project = dir.path().ancestors().nth(4);
+    project.unwrap_or(dir.path()).join("bug.yaml")
+}
+
+/// Returns a configuration with the faults that were injected: as a script if they are few, and else by their kinds.
+fn recipe_of(dir: &RunDir, report: &Report, layers: &Layers, config: &Config) -> Option<String> {
+    let faults = report.faults.iter().map(|fault| &fault.span);
+    let injected = Vec::from_iter(faults.filter(|it| it.overlaps(Nanos(0), Nanos(u64::MAX))));
+    let file = recipe_file(dir);
+    let is_script = matches!(config.schedule.arrangement, Arrangement::Script(_));
+    if (injected.len() <= LINES || is_script) && dir.path().join(LEDGER).exists() {
+        let replay = Replay::of_record(dir, &report.meta, layers.clone());
+        return recipe(&replay.ok()?, &file).ok();
+    }
+    let mut changed = layers.for_file(&file).changed();
+    let mut kinds = config.faults.clone();
+    (kinds.0).retain(|track| {
+        injected
+            .iter()
+            .any(|it| it.kind == track.fault.kind().word())
+    });
+    if is_script {
+        changed.as_mapping_mut()?.remove("faults");
+    } else if kinds != config.faults {
+        changed["faults"] = serde_yaml::to_value(kinds).ok()?;
+    }
+    serde_yaml::to_string(&changed).ok()
+}
+
+/// Returns the sentences about the data directories that were kept, if any.
+fn remains_of(dir: &RunDir, config: &Config) -> Option<String> {
+    let names = remains::names(dir.path());
+    let when = match remains::kept_each_time(config) {
+        0 => "as it was at the end of the run",
+        _ => "as its last power failure left it, before the server started again",
+    };
+    (!names.is_empty()).then(|| {
+        format!(
+            "Beside this file: {}. Each has the data directory of a node, {when}. Of more than {} MB, the largest files are left out and \
+             listed. Passwords that the test knows are overwritten.",
+            names.join(", "),
+            remains::MOST >> 20
+        )
+    })
+}
+
+/// Returns for the findings about nodes what the server itself has said: why its process ended, or else its answer to the health check.
+fn errors(dir: &RunDir, report: &Report) -> BTreeMap<usize, Said> {
+    let entries: Vec<Entry> = lines(&dir.path().join(HEALTH)).unwrap_or_default();
+    let each = report.findings.iter().filter_map(|view| {
+        let found = &view.finding;
+        let is_about = |node: &str| found.title.split(' ').next() == Some(node);
+        let said = entries
+            .iter()
+            .rev()
+            .find_map(|entry| match (found.code.as_str(), entry) {
+                (CRASHED | NO_RESTART, Entry::Exit(it))
+                    if is_about(&it.exit.node) && it.exit.seen <= found.until =>
+                {
+                    Some(Said::Last(it.said.cause()?.to_owned()))
+                }
+                (NO_RECOVERY, Entry::Recovery(it)) => {
+                    let unwell = it.unwell.as_ref().filter(|it| is_about(&it.node))?;
+                    Some(Said::Answer(unwell.answer.clone()))
+                }
+                _ => None,
+            });
+        Some((view.number, said?))
+    });
+    each.collect()
 }
 
 /// Fills in the cluster, the load and the changed settings.

@@ -1,6 +1,6 @@
 //! Says how to cause each kind of fault by hand, and what it assumes, for the readers of a bug report.
 
-use nemesis::Kind;
+use nemesis::{Filesystem, Kind, Time};
 use reports::bug::FaultWords;
 
 /// Returns the words for a kind of fault.
@@ -61,9 +61,8 @@ pub(super) fn of(kind: Kind) -> FaultWords {
         Kind::LoseUnsynced => (
             "kill the server on {nodes}, and drop what it had not synced",
             START,
-            "As in a power failure, whatever was not synced may be lost, wholly or in part. The disk keeps all that was synced. A \
-             FUSE filesystem simulates this. If a step names a slow file operation, that one hangs for a fraction of a second, while \
-             others go on.",
+            "As in a power failure, whatever was not synced may be lost, wholly or in part. If a step names a slow file operation, that \
+             one hangs for a fraction of a second, while others go on.",
         ),
         Kind::Disk => (
             "make the disk of {nodes} misbehave",
@@ -127,4 +126,21 @@ pub(super) fn of(kind: Kind) -> FaultWords {
         end,
         assumes,
     }
+}
+
+/// Says what decides the losses of a power failure. `age` is that at which the simulated disk keeps a write by itself.
+pub(super) fn of_disk(filesystem: Filesystem, age: Option<Time>) -> String {
+    if filesystem != Filesystem::Simulated {
+        return format!(
+            "The data is on the kernel's {} with default options, in an image on a loop device. The filesystem is stopped without a \
+             flush of its journal, and mounted again. It tears no write, and the kernel's own settings decide when it writes data back.",
+            filesystem.name()
+        );
+    }
+    let old = age.map(|age| format!(", and all that is older than {age}"));
+    format!(
+        "A FUSE filesystem simulates the disk. It keeps all that was synced with fsync, fdatasync, msync, O_SYNC or O_DSYNC{}. It does not \
+         see sync(2) and syncfs(2), so if the server relies on those, repeat the test on a real filesystem: `--set run.filesystem=ext4`.",
+        old.unwrap_or_default()
+    )
 }

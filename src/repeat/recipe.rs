@@ -1,5 +1,7 @@
 //! Writes a run as a short configuration: only what differs from the defaults, with one line for each section and for each fault.
 
+use std::path::Path;
+
 use nemesis::Line;
 use reports::escape::{VALUE, inert};
 use serde_yaml::Value;
@@ -8,10 +10,10 @@ use subject::exit::Failure;
 use super::replay::Replay;
 use crate::execute::seed_text;
 
-/// Returns the configuration of a run that follows a script.
-pub(crate) fn recipe(replay: &Replay) -> Result<String, Failure> {
+/// Returns the configuration of a run that follows a script. Its paths are relative to `file`.
+pub(crate) fn recipe(replay: &Replay, file: &Path) -> Result<String, Failure> {
     let (layers, seed) = replay.parts();
-    let mut changed = layers.changed();
+    let mut changed = layers.for_file(file).changed();
     changed["run"]["seed"] = seed_text(seed).into();
     let mut text = String::new();
     for (key, value) in changed.as_mapping().into_iter().flatten() {

@@ -9,9 +9,9 @@ use std::{
 
 use files::secrets::BLOT;
 use history::{Nanos, fault::FaultEvent};
-use nemesis::{Arrangement, Cue, Line, Time, Trigger};
+use nemesis::{Arrangement, Cue, Filesystem, Kind, Line, Time, Trigger};
 use reports::{
-    VerdictFile,
+    RunMeta, VerdictFile,
     across::Ending,
     escape::{VALUE, inert},
 };
@@ -171,19 +171,28 @@ impl Replay {
             mark
         });
         let codes = counted.iter().map(|view| view.finding.code.clone());
+        Ok(Self {
+            wanted: Wanted::new(codes, marks.collect()),
+            seen: counted.first().map(|v| (v.finding.from, v.finding.until)),
+            ..Self::of_record(&dir, meta, layers)?
+        })
+    }
+
+    /// Prepares to repeat the faults of a run with this configuration, for any violation.
+    pub(crate) fn of_record(dir: &RunDir, meta: &RunMeta, layers: Layers) -> Result<Self, Failure> {
         let config = layers.config()?;
         let mut replay = Self {
             name: dir.id(),
             layers,
             seed: execute::choose(config.run.seed)?,
-            wanted: Wanted::new(codes, marks.collect()),
-            seen: counted.first().map(|v| (v.finding.from, v.finding.until)),
+            wanted: Wanted::default(),
+            seen: None,
             home: dir.path().join("shrunk.yaml"),
             fast: false,
         };
         let ledger = dir.path().join(LEDGER);
         let lines = match ledger.exists() {
-            true => nemesis::script(&ledger, &steps(&dir)?)?,
+            true => nemesis::script(&ledger, &steps(dir)?)?,
             false => Vec::new(),
         };
         // Keep only the faults that began before the planned end of the run, because no line of a script may begin later.
@@ -244,6 +253,27 @@ impl Replay {
     /// Sets a value of the configuration.
     pub(crate) fn set(&mut self, path: &str, value: impl Into<Value>) -> Result<(), Failure> {
         self.layers.set(path, value.into(), SHRINK)
+    }
+
+    /// Returns the same run on another filesystem.
+    pub(crate) fn on(&self, filesystem: Filesystem) -> Result<Self, Failure> {
+        let mut other = self.clone();
+        let origin = Origin::Flag("--filesystem");
+        other
+            .layers
+            .set("run.filesystem", filesystem.word().into(), origin)?;
+        Ok(other)
+    }
+
+    /// Returns whether the power fails in this run.
+    pub(crate) fn loses_power(&self) -> bool {
+        let faults = self
+            .config()
+            .map(|config| config.faults.0)
+            .unwrap_or_default();
+        faults
+            .iter()
+            .any(|track| track.fault.kind() == Kind::LoseUnsynced)
     }
 
     /// Removes the value under these keys, so that its default applies.

@@ -13,7 +13,21 @@ const KILL: &str = "{ at: 3s, inject: kill, for: 500ms }";
 const FULL: &str = "{ at: 2s, inject: disk, for: 1s }";
 
 /// Runs the server with a flaw on one node, under a script of faults.
-fn run(shell: &Shell, flaw: &str, script: &str, more: &[&str]) -> Ended {
+pub(super) fn run(shell: &Shell, flaw: &str, script: &str, more: &[&str]) -> Ended {
+    write_adapter(shell, flaw);
+    let config = "
+target: flawed.yaml
+cluster: { lab: 1 }
+faults: { disk: { how: full } }
+run: { time: 7s, rate: 50/s, settle: 3s }
+schedule: { script: [SCRIPT] }
+";
+    shell.write("schism.yaml", &config.replace("SCRIPT", script));
+    shell.judged(&[&["run"], more].concat())
+}
+
+/// Writes `flawed.yaml`, the adapter of the server with a flaw.
+pub(super) fn write_adapter(shell: &Shell, flaw: &str) {
     // The nodes of a lab may not see the project's folder, so the server's source is part of the command.
     let server = BASE64_STANDARD.encode(include_str!("files/flawed.py"));
     let adapter = r#"
@@ -33,18 +47,9 @@ excuses:
         "flawed.yaml",
         &adapter.replace("FLAW", flaw).replace("SERVER", &server),
     );
-    let config = "
-target: flawed.yaml
-cluster: { lab: 1 }
-faults: { disk: { how: full } }
-run: { time: 7s, rate: 50/s, settle: 3s }
-schedule: { script: [SCRIPT] }
-";
-    shell.write("schism.yaml", &config.replace("SCRIPT", script));
-    shell.judged(&[&["run"], more].concat())
 }
 
-fn read(shell: &Shell, file: &str) -> String {
+pub(super) fn read(shell: &Shell, file: &str) -> String {
     std::fs::read_to_string(shell.path().join("runs/latest").join(file))
         .expect("written by the run")
 }

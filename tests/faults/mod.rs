@@ -13,6 +13,7 @@ mod busybox;
 )]
 mod databases;
 mod deaths;
+mod disks;
 mod doctor;
 mod health;
 mod installs;

@@ -272,6 +272,10 @@ pub trait Clocks: Send + Sync {
 pub trait DataFiles: Send + Sync {
     /// Returns the directories that contain all data of a node, as absolute paths.
     fn directories(&self, node: &Node) -> Vec<String>;
+    /// Returns the files with the server's configuration, as absolute paths. Bug reports quote those that exist.
+    fn configuration(&self, _node: &Node) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 /// The capability to tell which node leads.

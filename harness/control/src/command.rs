@@ -5,6 +5,10 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+/// If the command that applies a fault prints lines that begin like this, they are recorded with the fault, and shown in bug reports.
+/// The script of a chore has this text in `$schism_tells`.
+pub const TELLS: &str = "schism tells: ";
+
 /// A command for a node: its words, its input, and the settings for running it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Command {
@@ -45,6 +49,14 @@ impl Command {
     pub fn script<S: Into<String>>(script: &str, args: impl IntoIterator<Item = S>) -> Self {
         let words = ["/bin/sh", "-c", script, "schism"].map(String::from);
         Self::new(words.into_iter().chain(args.into_iter().map(Into::into)))
+    }
+    /// Makes the command of a fault say first what it does, in the words of the system's own tools. See [`TELLS`].
+    pub fn telling(self, words: &str) -> Self {
+        let lines = words.lines().filter(|line| !line.trim().is_empty());
+        let told = String::from_iter(lines.map(|line| format!("{TELLS}{line}\n")));
+        let script = r#"printf %s "$1" && shift && exec "$@""#;
+        let argv = Self::script(script, [told].into_iter().chain(self.argv)).argv;
+        Self { argv, ..self }
     }
     /// Marks the command as one that needs root.
     pub fn root(mut self) -> Self {

@@ -19,7 +19,7 @@ pub use capability::{
     Administration, Chore, Clocks, Cluster, DataFiles, Manner, Measure, Membership, Net, Peer,
     Primaries, Processes, Protocol, Slow, System,
 };
-pub use command::{Command, Output};
+pub use command::{Command, Output, TELLS};
 pub use container::{Container, Engine};
 pub use daemon::{Daemon, Daemons, Supervised};
 pub use health::{

@@ -33,7 +33,11 @@ pub trait Remote: Send + Sync {
 pub trait RemoteExt: Remote {
     /// Runs a command. Returns an error if the exit status is not zero.
     fn run(&self, command: &Command) -> Result<Output, Error> {
-        let output = self.exec(command)?;
+        self.succeeded(command, self.exec(command)?)
+    }
+
+    /// Returns the output of a command, or an error if its exit status is not zero.
+    fn succeeded(&self, command: &Command, output: Output) -> Result<Output, Error> {
         if output.success() {
             return Ok(output);
         }

@@ -39,6 +39,10 @@ pub const NOT_INJECTED: &str = "not injected: ";
 /// What follows [`NOT_INJECTED`] if the fault waited for a moment that never came. It is part of the format of `faults.jsonl`.
 pub const NOT_REACHED: &str = "not reached";
 
+/// The beginning of each line of the detail of a [`FaultStep::Inject`] that a node has told: `> n1: ALTER TABLE t FORCE`. It is part of
+/// the format of `faults.jsonl`.
+pub const TOLD: &str = "> ";
+
 /// One line of `faults.jsonl`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FaultEvent {
@@ -68,6 +72,16 @@ pub struct FaultEvent {
 }
 
 impl FaultEvent {
+    /// Returns what the nodes have told of an injection, such as the commands of a chore or what a power failure took. Each line comes
+    /// with the name of its node.
+    pub fn told(&self) -> impl Iterator<Item = (&str, &str)> {
+        let lines = self
+            .detail
+            .lines()
+            .filter(|_| self.step == FaultStep::Inject);
+        lines.filter_map(|line| line.strip_prefix(TOLD)?.split_once(": "))
+    }
+
     /// Returns a short description of the fault: see [`FaultSpan::label`].
     pub fn label(&self) -> String {
         label(&self.kind, &self.what)
@@ -160,7 +174,8 @@ impl FaultSpan {
                 FaultStep::HealVerify => span.heal_verified = Some((e.ok, e.detail.clone())),
             }
             if !e.ok {
-                span.errors.push(e.detail.clone());
+                let lines = e.detail.split('\n').filter(|line| !line.starts_with(TOLD));
+                span.errors.push(Vec::from_iter(lines).join("\n"));
             }
         }
         spans.into_values().collect()

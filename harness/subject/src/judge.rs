@@ -28,6 +28,8 @@ pub struct Circumstances {
     pub meta: RunMeta,
     /// The faults that were injected.
     pub faults: Vec<FaultSpan>,
+    /// The power failures that took something. [`run`](crate::run) reads them.
+    pub power_failures: Vec<history::fault::FaultEvent>,
     /// The logs of the nodes.
     pub logs: Vec<NodeLog>,
     /// What was seen of the nodes' processes and data.
@@ -122,6 +124,7 @@ pub fn judge<O: Codec>(
         health,
         messages,
         judged,
+        power_failures,
         ..
     } = circumstances;
     let long = long.as_ref();
@@ -245,6 +248,7 @@ pub fn judge<O: Codec>(
                 Check { verdict, ..check }
             }));
             checks.extend(of_nodes);
+            crate::taken::explain(&mut checks, &power_failures);
             (checks, cap, summary)
         }
     };

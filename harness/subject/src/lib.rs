@@ -23,6 +23,7 @@ pub mod record;
 pub mod revisions;
 pub mod settings;
 pub mod sinks;
+mod taken;
 mod typed;
 pub mod writes;
 
@@ -370,7 +371,9 @@ pub fn run(dir: &Path, circumstances: Circumstances) -> Result<Judged, Failure> 
     helpers.install(|| run_here(dir, circumstances))
 }
 
-fn run_here(dir: &Path, circumstances: Circumstances) -> Result<Judged, Failure> {
+fn run_here(dir: &Path, mut circumstances: Circumstances) -> Result<Judged, Failure> {
+    let events = record::fault_events(&dir.join(record::FAULTS))?;
+    circumstances.power_failures = taken::power_failures(events);
     let subject = named(&circumstances.meta.workload)?;
     let expect = subject.expectation(Some(&circumstances.meta.expectation))?;
     let ask = Ask {

@@ -78,13 +78,14 @@ pub enum Trouble {
     EioWrite,
     /// Syncs fail with EIO.
     EioSync,
-    /// The disk is full.
+    /// The disk is full: what needs space fails with ENOSPC. Overwriting, truncating and writing into reserved space succeed.
     Full,
     /// The disk is read-only.
     ReadOnly,
     /// All operations are slow.
     Slow,
-    /// One change fails with EIO: the one at the fault's moment, or else the next one.
+    /// One change fails with EIO: the one at the fault's moment, or else the next one. If that is a sync, a second sync succeeds without
+    /// the data, as on Linux.
     OneError,
     /// One change hangs until the fault is healed, while the rest of the process runs. It is chosen as for `OneError`.
     Stall,
@@ -225,7 +226,7 @@ impl Disk {
                 node,
                 (helper, &mark),
                 &data.directories(node),
-                how == Trouble::Stall,
+                (how == Trouble::Stall, !self.drops_unsynced()),
             );
         }
         let file = format!(".schism-{mark}");
@@ -313,14 +314,14 @@ fn once(
     node: &Node,
     (helper, mark): (&str, &str),
     dirs: &[String],
-    stall: bool,
+    (stall, keep): (bool, bool),
 ) -> Result<(Action, Vec<Probe>), Skip> {
     let on_node = |words: &[&str]| {
         Command::new([&[helper, "node"], words].concat())
             .root()
             .idempotent()
     };
-    let apply = json!({ "once": { "dirs": dirs, "name": mark, "stall": stall } });
+    let apply = json!({ "once": { "dirs": dirs, "name": mark, "stall": stall, "keep": keep } });
     let look = json!({ "struck": { "dirs": dirs, "name": mark } });
     let mut undos: Vec<Command> = dirs
         .iter()

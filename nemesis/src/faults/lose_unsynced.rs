@@ -2,11 +2,11 @@
 //! filesystem (`schism node fuse`) is mounted over the data directories, and keeps unsynced data from reaching the disk. LazyFS
 //! (Ramos et al., VLDB 2024) showed which bugs this kind of fault finds.
 //!
-//! To verify the fault, schism writes two test files just before the loss, and syncs only one of them.
+//! To verify the fault, that program writes two test files just before the loss, and syncs only one of them.
 
 use std::time::Duration;
 
-use control::{Command, Node};
+use control::{Command, Node, TELLS};
 use rand::{RngExt, SeedableRng, seq::IndexedRandom};
 use rand_pcg::Pcg64;
 use serde::{Deserialize, Serialize};
@@ -22,37 +22,16 @@ use crate::{
     plan::{About, Action, Expect, Fault, Plan, Skip, View},
 };
 
-/// Runs the command `$3` to kill the process. Then writes two test files in each data directory, syncs only one of them, and runs
-/// the command `$4` to drop the unsynced data of each directory. The remaining arguments are the directories. The kill comes first,
-/// because a process that is held at a moment may have locked its directory.
+/// Runs the command `$1` to kill the process, and then the command `$2` for each of the directories that follow. The kill comes first,
+/// because a process that is held at a moment may have locked its directory. If there are several, each is named before its files.
 const APPLY: &str = r#"
-mark=$1 survive=$2 kill=$3 lose=$4
-shift 4
+kill=$1 lose=$2 tells=$3
+shift 3
 /bin/sh -c "$kill" || exit 1
 for dir in "$@"; do
-  echo kept >"$dir/.$mark.synced" && sync "$dir/.$mark.synced" && echo lost >"$dir/.$mark.unsynced" || exit 1
+  [ $# = 1 ] && named= || named=$dir/
+  /bin/sh -c "$lose \"\$1\" \"\$2\"" sh "$tells$named" "$dir" || exit 1
 done
-for dir in "$@"; do /bin/sh -c "$lose \"\$1\"" sh "$dir" || exit 1; done
-"#;
-
-/// Prints the number of directories in which the test files show the power failure. The synced file must be complete. If `$2`
-/// is `none` (no unsynced data survives), the unsynced file must also be empty or missing.
-const SEEN: &str = r#"
-mark=$1 survive=$2 seen=0
-shift 2
-for dir in "$@"; do
-  [ "$(cat "$dir/.$mark.synced" 2>/dev/null)" = kept ] || continue
-  [ "$survive" != none ] || [ ! -s "$dir/.$mark.unsynced" ] || continue
-  seen=$((seen + 1))
-done
-echo $seen
-"#;
-
-const UNDO: &str = r#"
-mark=$1 start=$2
-shift 2
-for dir in "$@"; do rm -f "$dir/.$mark.synced" "$dir/.$mark.unsynced"; done
-exec /bin/sh -c "$start"
 "#;
 
 /// A fault that loses unsynced data.
@@ -77,11 +56,11 @@ pub struct LoseUnsynced {
     pub survive: Vec<Survive>,
 }
 
-/// The rule that decides which of a file's unsynced changes survive the power failure.
+/// The rule that decides which of a file's unsynced writes survive the power failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Survive {
-    /// No changes.
+    /// No writes. Names and sizes stay as they were changed.
     None,
     /// In each file, all changes up to some moment.
     Prefix,
@@ -89,8 +68,7 @@ pub enum Survive {
     Torn,
     /// Any of the changes, regardless of their order.
     Any,
-    /// No changes, and no change to a name either that no sync has made durable. Names become durable in order. A sync of a
-    /// directory covers the names in it, and a sync of a file covers the file's own name.
+    /// No writes, and no change to a name or a size either that no sync has committed.
     NoNames,
 }
 
@@ -110,7 +88,7 @@ impl Fault for LoseUnsynced {
         About {
             does: "kills the processes of a node and loses what they had written but not synced, as a power failure does",
             needs: "root, /dev/fuse on the nodes, and a target that says where its data is",
-            verified: "of two files written just before, the synced one is intact and the other one is empty",
+            verified: "of two files written just before, the synced one is intact and the other one is empty; a real filesystem gets only the second",
             healed: "the process is restarted with the remaining data, and is running",
         }
     }
@@ -160,7 +138,7 @@ fn strike(
         .data_files()
         .ok_or_else(|| Skip("this target does not say where its data is".into()))?;
     let directories = data.directories(node);
-    let mark = format!("schism-{}", mark(view, node, seed));
+    let mark = mark(view, node, seed);
     let own_seed = own_seed.to_string();
     let (helper, word) = (view.helper(node)?, survive.word());
     let lose = [
@@ -174,27 +152,23 @@ fn strike(
         &own_seed,
     ];
     let names = (survive == Survive::NoNames).then_some("--names");
-    let lose = Command::new(lose.into_iter().chain(names)).root();
+    let lose = Command::new(lose.into_iter().chain(names).chain(["--mark", &mark])).root();
     let (kill, start) = (processes.kill(node), processes.start(node));
     let root = same_login(&[&lose, &kill, &start])?;
-    let script = |text: &str, words: &[&str]| {
-        let words = words.iter().map(|w| (*w).to_owned());
-        Command {
-            root,
-            ..Command::script(text, words.chain(directories.clone()))
-        }
+    let words = [line(&kill)?, line(&lose)?, TELLS.to_owned()];
+    let apply = Command {
+        root,
+        ..Command::script(APPLY, words.into_iter().chain(directories.clone()))
     };
-    let apply = script(APPLY, &[&mark, word, &line(&kill)?, &line(&lose)?]);
-    let undo = script(UNDO, &[&mark, &line(&start)?]);
-    let seen = script(SEEN, &[&mark, word]).idempotent();
+    let seen = [helper, "node", "fuse", "lost", &mark].map(str::to_owned);
+    let seen = Command::new(seen.into_iter().chain(directories))
+        .root()
+        .idempotent();
     let action = Action {
         node: node.name.clone(),
         apply: apply.deadline(kill.deadline + Duration::from_secs(30)),
-        undo: undo
-            .idempotent()
-            .deadline(start.deadline + Duration::from_secs(5)),
+        undo: start,
         probe: process::state(processes, node, Expect::Prints("gone".into())),
     };
-    // Do not look for the test files after the restart: a process that is held at a moment may have locked their directory.
     Ok((action, effect(node, seen, some(), Expect::Anything)))
 }

@@ -1,7 +1,7 @@
 //! Runs routine maintenance on a healthy system, as an operator would: compacts away old versions of the data, or rewrites the
 //! database. Meanwhile, the node may be slow or not answer, and clients may ask for a version that was just removed.
 
-use control::Command;
+use control::{Command, TELLS};
 use rand::{SeedableRng, seq::IndexedRandom};
 use rand_pcg::Pcg64;
 use serde::{Deserialize, Serialize};
@@ -17,14 +17,14 @@ use crate::{
     plan::{About, Action, Expect, Fault, Plan, Skip, View},
 };
 
-/// A script that does the maintenance. Its arguments are `MARK QUERY RUN`. `MARK` is the name of the fault on the node. `RUN` is the
+/// A script that does the maintenance. Its arguments are `MARK QUERY RUN TELLS`. `MARK` is the name of the fault on the node. `RUN` is the
 /// maintenance command, and `QUERY` is a command that should print something different after the maintenance. The script first
 /// runs `QUERY` and saves its output, and then runs `RUN`.
 const APPLY: &str = r#"
 dir=/run/schism/maintenance
 mkdir -p "$dir" || exit 1
 sh -c "$2" >"$dir/$1" || exit 1
-sh -c "$3"
+schism_tells=$4 sh -c "$3"
 "#;
 /// A script that checks whether the maintenance had an effect. Its arguments are `MARK QUERY`, as for `APPLY`. The script runs
 /// `QUERY` again, and compares the output with the output that `APPLY` saved.
@@ -128,7 +128,7 @@ impl Fault for Maintenance {
             words.push(format!("{} {node}", chore.name));
             actions.push(Action {
                 node: node.name.clone(),
-                apply: script(APPLY, &[&look, &run])
+                apply: script(APPLY, &[&look, &run, TELLS])
                     .deadline(chore.run.deadline + chore.look.deadline),
                 undo: script(UNDO, &[]).idempotent(),
                 probe: effect(node, probe, Expect::Prints("done".into()), Expect::Anything),

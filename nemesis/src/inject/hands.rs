@@ -6,7 +6,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use control::{Cluster, Command, ENDED_AT_ONCE, Error, Output, RemoteExt};
+use control::{Cluster, Command, ENDED_AT_ONCE, Error, Output, RemoteExt, TELLS};
+use history::fault::TOLD;
 
 use crate::plan::{Action, Ask, Probe};
 
@@ -16,6 +17,10 @@ const AGAIN: Duration = Duration::from_millis(250);
 const STARTS: u32 = 4;
 /// The minimum timeout of an undo. An undo gets this much time even if it starts just before the deadline for healing.
 const LEAST: Duration = Duration::from_millis(500);
+
+/// The largest number of lines that a node may tell of one fault, and of characters in each.
+const LINES: usize = 500;
+const WIDTH: usize = 1000;
 
 /// The result of a probe.
 pub(super) enum Answer {
@@ -27,18 +32,27 @@ pub(super) enum Answer {
     Nothing(String),
 }
 
-/// Applies all actions at the same time. Returns the error messages. Each message begins with the name of a node.
-pub(super) fn apply(cluster: &Cluster, actions: &[Action]) -> Vec<String> {
-    at_once(actions, |action| {
-        cluster
-            .remote(&action.node)
-            .run(&action.apply)
-            .err()
-            .map(|error| error.to_string())
-    })
-    .into_iter()
-    .flatten()
-    .collect()
+/// Applies all actions at the same time. Returns the error messages, and the lines that the nodes have told for the record. Each
+/// message begins with the name of a node.
+pub(super) fn apply(cluster: &Cluster, actions: &[Action]) -> (Vec<String>, Vec<String>) {
+    let each = at_once(actions, |Action { node, apply, .. }| {
+        let (remote, mut told) = (cluster.remote(node), Vec::new());
+        let done = remote.exec(apply).and_then(|output| {
+            let text = String::from_utf8_lossy(&output.stdout);
+            let lines = text.lines().filter_map(|line| line.strip_prefix(TELLS));
+            let line = |text: &str| {
+                format!(
+                    "{TOLD}{node}: {}",
+                    String::from_iter(text.chars().take(WIDTH))
+                )
+            };
+            told.extend(lines.take(LINES).map(line));
+            remote.succeeded(apply, output)
+        });
+        (done.err().map(|error| error.to_string()), told)
+    });
+    let (errors, told): (Vec<_>, Vec<_>) = each.into_iter().unzip();
+    (errors.into_iter().flatten().collect(), told.concat())
 }
 
 /// Undoes one action. See [`insist`].

@@ -331,20 +331,18 @@ impl Injector {
             self.vigil.hold(fault, &held);
         }
         let began = (self.clock)();
-        let errors = hands::apply(&self.cluster, &plan.actions);
+        let (errors, told) = hands::apply(&self.cluster, &plan.actions);
         self.disarm(fault);
         let applied = errors.is_empty();
         if applied && ends == Ends::WhileApplied {
             self.vigil.release(fault, (self.clock)(), &[]);
         }
-        self.tell(
-            fault,
-            &plan,
-            FaultStep::Inject,
-            began,
-            applied,
-            errors.join("; "),
-        );
+        let detail = (!applied)
+            .then(|| errors.join("; "))
+            .into_iter()
+            .chain(told);
+        let detail = Vec::from_iter(detail).join("\n");
+        self.tell(fault, &plan, FaultStep::Inject, began, applied, detail);
         if !applied {
             self.undo(fault, &plan, Instant::now() + self.limits.heal, Vec::new());
             return Outcome::Info(Reason::with_detail("not-applied", &errors.join("; ")));

@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     Aim, Cue, FaultSpec, Faults, Kind, Place as _,
-    moment::{Phase, THERE},
+    moment::{FileOp, Phase, THERE},
 };
 
 /// The share of strikes at log lines, if file operations can be seen, too. Log lines are many, and are seen late.
@@ -67,6 +67,8 @@ pub(super) struct Strike {
     pub(super) blow: Blow,
     /// How long to wait for the moment after its cause is over.
     pub(super) patience: Duration,
+    /// The crash that follows on the same node, once the system has had time to build on what the strike did.
+    pub(super) then: Option<Blow>,
 }
 
 /// The faults of an episode that wait for no moment.
@@ -412,7 +414,15 @@ impl Chooser {
         };
         let mut blow = self.blow(way);
         (blow.cause, blow.fault) = (way.fault.kind().word().to_owned(), way.fault.aimed([at]));
+        // A failed sync gives up its data, which shows only when the cache is gone.
+        let forgets = way.is_one_error() && cue.op == Some(FileOp::Sync);
+        let crashes = self.ways.iter().filter(|it| forgets && it.crashes());
+        let crash = crashes
+            .min_by_key(|it| it.fault.kind() != Kind::LoseUnsynced)
+            .cloned();
+        let then = crash.map(|crash| self.blow(&crash));
         Strike {
+            then,
             way: way.name.clone(),
             cue,
             blow,

@@ -56,6 +56,10 @@ impl Means {
         matches!(self.fault.kind(), Kind::Kill | Kind::LoseUnsynced)
     }
 
+    pub(super) fn is_one_error(&self) -> bool {
+        matches!(&self.fault, FaultSpec::Disk(disk) if disk.how == [Trouble::OneError])
+    }
+
     pub(super) fn loses_names(&self) -> bool {
         matches!(&self.fault, FaultSpec::LoseUnsynced(loss) if loss.survive == [Survive::NoNames])
     }

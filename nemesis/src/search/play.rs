@@ -149,10 +149,10 @@ impl<'a> Stage<'a> {
                 );
                 self.injector.arm(fault, &ambush);
                 let cause = self.recovering(scope, rest, sprung);
-                let reached = self.lurk(fault, strike, &cause);
+                let there = self.lurk(fault, strike, &cause);
                 sprung.store(true, Ordering::Relaxed);
                 let began = Instant::now();
-                let hit = reached && self.inject(fault, &strike.blow);
+                let hit = there.is_some() && self.inject(fault, &strike.blow);
                 self.injector.disarm(fault);
                 struck.extend((hit || !(self.is_over)()).then_some(hit));
                 if !hit {
@@ -161,6 +161,15 @@ impl<'a> Stage<'a> {
                 rest = Box::new(move || {
                     self.sleep(strike.blow.lasting.saturating_sub(began.elapsed()));
                     self.heal(fault);
+                    if let Some(crash) = &strike.then {
+                        self.health(&|| false);
+                        self.sleep(REST);
+                        let fault = crash.fault.aimed(&there);
+                        self.pass(&Blow {
+                            fault,
+                            ..crash.clone()
+                        });
+                    }
                 });
             }
             rest();
@@ -181,18 +190,23 @@ impl<'a> Stage<'a> {
         })
     }
 
-    /// Waits for the moment of a strike while its cause lasts, and a little longer. Returns whether the moment came.
-    fn lurk(&self, fault: FaultId, strike: &Strike, cause: &ScopedJoinHandle<'_, ()>) -> bool {
+    /// Waits for the moment of a strike while its cause lasts, and a little longer. Returns the node on which it came.
+    fn lurk(
+        &self,
+        fault: FaultId,
+        strike: &Strike,
+        cause: &ScopedJoinHandle<'_, ()>,
+    ) -> Option<String> {
         let mut until = None;
         while !(self.is_over)() && until.is_none_or(|until| Instant::now() < until) {
-            if self.injector.lurk(fault, LOOK).is_some() {
-                return true;
+            if let Some(there) = self.injector.lurk(fault, LOOK) {
+                return Some(there);
             }
             until = until.or(cause
                 .is_finished()
                 .then(|| Instant::now() + strike.patience.saturating_sub(LOOK)));
         }
-        false
+        None
     }
 
     fn together(&self, blows: &[Blow]) {

@@ -1,9 +1,10 @@
 //! Extracts the time, the kind and the text from a line of another program's log. For JSON lines (zap, logrus, bunyan,
 //! tracing), the parser uses the fields. In other lines, it looks for a timestamp near the beginning, and for a log level.
 
-use chrono::{DateTime, NaiveDateTime};
 use serde::Serialize;
 use serde_json::Value;
+
+use super::stamp::{find_stamp, find_without_date, since_1970};
 
 /// The kind of a log line. The kind says how important the line is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -58,12 +59,10 @@ pub(super) struct Line {
     pub(super) text: String,
 }
 
-/// A timestamp counts only if it begins within this many bytes of the start of the line.
-const NEAR: usize = 64;
 /// A log level counts only if it is within this many words after the timestamp.
 const WORDS: usize = 8;
 
-const TIMES: [&str; 4] = ["ts", "time", "timestamp", "@timestamp"];
+const TIMES: [&str; 5] = ["ts", "time", "timestamp", "@timestamp", "t"];
 const LEVELS: [&str; 3] = ["level", "severity", "lvl"];
 const MESSAGES: [&str; 2] = ["msg", "message"];
 
@@ -86,14 +85,21 @@ const LEADER: [&str; 9] = [
     "new leader",
     "stepped down",
 ];
-const START: [&str; 2] = ["=== schism starts", "server starts"];
+/// The line with which schism marks each start of a server in its log.
+pub(super) const MARK: &str = "=== schism starts";
+const START: [&str; 2] = [MARK, "server starts"];
 
 impl Line {
     /// Reads a line. This never fails, whatever the line contains.
     pub(super) fn read(raw: &str) -> Self {
+        Self::read_near(raw, None)
+    }
+
+    /// Works like [`Line::read`]. A timestamp without a date counts only if a time `near` it is known.
+    pub(super) fn read_near(raw: &str, near: Option<i64>) -> Self {
         let (stamp, level, text) = match serde_json::from_str::<Value>(raw) {
             Ok(Value::Object(fields)) => of_fields(&fields, raw),
-            _ => of_words(raw),
+            _ => of_words(raw, near),
         };
         let kind = kind(&level, &text);
         Self { stamp, kind, text }
@@ -104,10 +110,18 @@ fn of_fields(fields: &serde_json::Map<String, Value>, raw: &str) -> (Option<i64>
     let first = |names: &[&str]| names.iter().find_map(|name| fields.get(*name));
     let stamp = first(&TIMES).and_then(|time| match time {
         Value::String(text) => find_stamp(text).map(|(stamp, _)| stamp),
+        // This is MongoDB's form.
+        Value::Object(time) => find_stamp(time.get("$date")?.as_str()?).map(|(stamp, _)| stamp),
         Value::Number(number) => since_1970(number.as_f64()?),
         _ => None,
     });
-    let level = first(&LEVELS).and_then(Value::as_str).unwrap_or_default();
+    let of_mongodb = match fields.get("s").and_then(Value::as_str) {
+        Some("F") => "fatal",
+        Some("E") => "error",
+        Some("W") => "warning",
+        _ => "",
+    };
+    let level = first(&LEVELS).and_then(Value::as_str).unwrap_or(of_mongodb);
     let Some(message) = first(&MESSAGES).and_then(Value::as_str) else {
         return (stamp, level.to_owned(), raw.to_owned());
     };
@@ -125,19 +139,38 @@ fn of_fields(fields: &serde_json::Map<String, Value>, raw: &str) -> (Option<i64>
     (stamp, level.to_owned(), text)
 }
 
-fn of_words(raw: &str) -> (Option<i64>, String, String) {
-    let (stamp, rest) = match find_stamp(raw) {
-        Some((stamp, rest)) => (Some(stamp), rest),
-        None => (None, raw),
+fn of_words(raw: &str, near: Option<i64>) -> (Option<i64>, String, String) {
+    let (stamp, rest) = match (find_stamp(raw), near) {
+        (Some((stamp, rest)), _) => (Some(stamp), rest),
+        // Geth's level comes before the time, so the line stays whole.
+        (None, near) => (near.and_then(|near| find_without_date(raw, near)), raw),
     };
-    let rest = match stamp {
+    let rest = match rest.len() < raw.len() {
         // Remove the `]` or `:` that follows the time in `[time] words` and `time: words`.
-        Some(_) => rest.trim_start_matches([']', ':']).trim(),
-        None => rest.trim(),
+        true => rest.trim_start_matches([']', ':']).trim(),
+        false => rest.trim(),
     };
     let mut words = rest.split_whitespace().take(WORDS);
     let level = words.find(|word| severity(word).is_some());
-    (stamp, level.unwrap_or_default().to_owned(), rest.to_owned())
+    // Redis marks its warnings with a sign.
+    let of_redis = (stamp.is_some() && rest.starts_with("# ")).then_some("warning");
+    (
+        stamp,
+        of_redis.or(level).unwrap_or_default().to_owned(),
+        rest.to_owned(),
+    )
+}
+
+/// Returns the message of a line, without its time, its level and what comes before that.
+pub(crate) fn message(raw: &str) -> String {
+    let text = Line::read(raw).text;
+    let level = text
+        .split_whitespace()
+        .take(WORDS / 2)
+        .find(|word| severity(word).is_some());
+    let after = level.and_then(|level| Some(text.split_once(level)?.1));
+    let message = after.unwrap_or(&text).trim_start_matches(['#', '*', ' ']);
+    if message.is_empty() { &text } else { message }.to_owned()
 }
 
 /// Returns the kind of line that a log level such as `[error]`, `WARN` or `level=warning` stands for. Returns `None` if the word
@@ -154,9 +187,11 @@ fn severity(word: &str) -> Option<LogKind> {
         return None;
     }
     match bare.to_ascii_lowercase().as_str() {
-        "panic" | "fatal" | "dpanic" | "crit" | "critical" | "emerg" => Some(LogKind::Panic),
+        "panic" | "fatal" | "dpanic" | "crit" | "critical" | "emerg" | "ftl" => {
+            Some(LogKind::Panic)
+        }
         "error" | "err" | "eror" => Some(LogKind::Error),
-        "warn" | "warning" => Some(LogKind::Warning),
+        "warn" | "warning" | "wrn" => Some(LogKind::Warning),
         "info" | "debug" | "trace" | "notice" => Some(LogKind::Plain),
         _ => None,
     }
@@ -178,95 +213,6 @@ fn kind(level: &str, text: &str) -> LogKind {
     }
 }
 
-/// Converts a time since 1970 to nanoseconds. The number may be in seconds, milliseconds, microseconds or nanoseconds. This
-/// function infers the unit from the magnitude, which works for any time from September 2001 to the end of this century.
-fn since_1970(number: f64) -> Option<i64> {
-    let nanos = match number {
-        n if !n.is_finite() || n < 1e9 => return None,
-        n if n < 1e11 => n * 1e9,
-        n if n < 1e14 => n * 1e6,
-        n if n < 1e17 => n * 1e3,
-        n if n < 9e18 => n,
-        _ => return None,
-    };
-    Some(nanos as i64)
-}
-
-/// Returns the first timestamp in a text, and the text after it. Accepts forms such as `2026-11-21T15:02:18.954Z`,
-/// `2026/11/21 15:02:18` and `2026-11-21 15:02:18,954 +01:00`. A timestamp without a zone counts as UTC.
-fn find_stamp(text: &str) -> Option<(i64, &str)> {
-    let bytes = text.as_bytes();
-    let begins = |at: &usize| {
-        let shape = bytes.get(*at..at + 19);
-        shape.is_some_and(|shape| {
-            let fits = |(i, b): (usize, &u8)| match i {
-                4 | 7 => matches!(b, b'-' | b'/'),
-                10 => matches!(b, b'T' | b't' | b' ' | b'_'),
-                13 | 16 => *b == b':',
-                _ => b.is_ascii_digit(),
-            };
-            shape.iter().enumerate().all(fits)
-        })
-    };
-    let at = (0..NEAR.min(bytes.len())).find(begins)?;
-    let mut end = at + 19;
-    let digits = |from: usize| {
-        bytes[from..]
-            .iter()
-            .take_while(|b| b.is_ascii_digit())
-            .count()
-    };
-    let mut nanos = 0_i64;
-    if matches!(bytes.get(end), Some(b'.' | b',')) {
-        let n = digits(end + 1);
-        let fraction: String = text[end + 1..end + 1 + n].chars().take(9).collect();
-        nanos = format!("{fraction:0<9}").parse().ok()?;
-        end += 1 + n;
-    }
-    let seconds = text[at..at + 19].replace(['/', '_', 't'], "-");
-    let seconds: String = seconds
-        .char_indices()
-        .map(|(i, c)| match i {
-            10 => 'T',
-            _ => c,
-        })
-        .collect();
-    let when = NaiveDateTime::parse_from_str(&seconds, "%Y-%m-%dT%H:%M:%S").ok()?;
-    let (zone, length) = zone(&text[end..]);
-    let utc = when.and_utc().timestamp().checked_sub(zone)?;
-    // Ignore a time that is too far from 1970 to be counted in nanoseconds. No run took place at such a time.
-    DateTime::from_timestamp(utc, 0)?.timestamp_nanos_opt()?;
-    Some((
-        utc.checked_mul(1_000_000_000)?.checked_add(nanos)?,
-        &text[end + length..],
-    ))
-}
-
-/// Parses a time zone at the start of `text`. Returns its offset in seconds east of Greenwich, and the number of bytes parsed.
-fn zone(text: &str) -> (i64, usize) {
-    let skip = usize::from(text.starts_with(' '));
-    let rest = text.as_bytes().get(skip..).unwrap_or_default();
-    match rest {
-        [b'Z' | b'z', ..] if skip == 0 => (0, 1),
-        [sign @ (b'+' | b'-'), h1, h2, tail @ ..] => {
-            let digit = |b: &u8| b.is_ascii_digit().then(|| i64::from(b - b'0'));
-            let (m1, m2, length) = match tail {
-                [b':', a, b, ..] => (a, b, 6),
-                [a, b, ..] => (a, b, 5),
-                _ => return (0, 0),
-            };
-            let parts = [digit(h1), digit(h2), digit(m1), digit(m2)];
-            let [Some(a), Some(b), Some(c), Some(d)] = parts else {
-                return (0, 0);
-            };
-            let seconds = (a * 10 + b) * 3600 + (c * 10 + d) * 60;
-            let east = if *sign == b'-' { -seconds } else { seconds };
-            (east, skip + length)
-        }
-        _ => (0, 0),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -274,7 +220,9 @@ mod tests {
     const NOON: i64 = 1_795_262_400_000_000_000;
 
     fn stamp(raw: &str) -> Option<i64> {
-        Line::read(raw).stamp.map(|stamp| stamp - NOON)
+        Line::read_near(raw, Some(NOON))
+            .stamp
+            .map(|stamp| stamp - NOON)
     }
 
     #[test]
@@ -290,6 +238,15 @@ mod tests {
             ("2026-11-21 13:00:01,500 +0100 x", 1_500_000_000),
             ("[2026/11/21 12:00:01] x", 1_000_000_000),
             ("I 2026-11-21T07:00:01-05:00 x", 1_000_000_000),
+            ("71:M 21 Nov 2026 12:00:01.500 * x", 1_500_000_000),
+            ("2026-11-21  9:00:00 0 [Note] x", -3 * 3_600_000_000_000),
+            ("261121  9:00:00 [ERROR] x", -3 * 3_600_000_000_000),
+            (
+                r#"{"t":{"$date":"2026-11-21T12:00:01.500+00:00"},"s":"I","msg":"x"}"#,
+                1_500_000_000,
+            ),
+            ("INFO [11-21|12:00:01.500] x", 1_500_000_000),
+            ("11:59:59.000 [main] INFO x", -1_000_000_000),
         ] {
             assert_eq!(stamp(raw), Some(after_noon), "{raw}");
         }
@@ -314,6 +271,9 @@ mod tests {
             (r#"{"level":"error","msg":"x"}"#, LogKind::Error),
             ("2026-11-21 12:00:01 [error] x", LogKind::Error),
             ("level=warning msg=x", LogKind::Warning),
+            ("7:M 21 Nov 2026 12:00:01.5 # x", LogKind::Warning),
+            ("# Server", LogKind::Plain),
+            (r#"{"s":"E","msg":"x"}"#, LogKind::Error),
             ("no error at all", LogKind::Plain),
             (
                 r#"{"level":"info","msg":"raft.node: 8e9e elected leader 7f at term 3"}"#,

@@ -8,6 +8,8 @@ mod align;
 mod around;
 mod line;
 mod pick;
+mod restart;
+mod stamp;
 mod words;
 
 use std::collections::BTreeMap;
@@ -19,6 +21,8 @@ use self::{align::Alignment, line::Line};
 pub use self::{align::NodeClock, line::LogKind};
 pub(crate) use self::{
     around::{Excerpt, wall_clock},
+    line::message,
+    restart::Restart,
     words::{clock, picked, time},
 };
 use crate::{
@@ -133,6 +137,9 @@ pub struct NodeLines {
     /// The lines around each finding, by the finding's number.
     #[serde(skip)]
     around: BTreeMap<usize, Vec<LogLine>>,
+    /// The last restart before each finding, by the finding's number.
+    #[serde(skip)]
+    restarts: BTreeMap<usize, Restart>,
 }
 
 /// The logs of all nodes.
@@ -212,13 +219,14 @@ fn of_node(report: &Report, node: &str, logs: &[&NodeLog]) -> (NodeLines, Vec<Lo
     let zero = report.meta.zero.and_then(|zero| zero.timestamp_nanos_opt());
     let mut all: Vec<LogLine> = Vec::new();
     let mut texts = Vec::new();
-    let mut undated = 0;
+    let (mut undated, mut restarts) = (0, BTreeMap::new());
     for log in logs {
         let mut alignment = zero.map(|zero| Alignment::new(&name, zero, log.clock, &report.faults));
-        let begin = all.len();
+        let (begin, mut near) = (all.len(), zero);
         for raw in log.text.lines().filter(|raw| !raw.trim().is_empty()) {
             texts.push(raw);
-            let line = Line::read(raw);
+            let line = Line::read_near(raw, near);
+            near = line.stamp.or(near);
             undated += u64::from(line.stamp.is_none());
             let placed = alignment
                 .as_mut()
@@ -235,6 +243,12 @@ fn of_node(report: &Report, node: &str, logs: &[&NodeLog]) -> (NodeLines, Vec<Lo
             });
         }
         borrow_times(&mut all[begin..]);
+        restarts.extend(restart::select(
+            report,
+            node,
+            &all[begin..],
+            &texts[begin..],
+        ));
     }
     let mut counts = BTreeMap::new();
     for line in all.iter().filter(|line| line.kind != LogKind::Plain) {
@@ -255,6 +269,7 @@ fn of_node(report: &Report, node: &str, logs: &[&NodeLog]) -> (NodeLines, Vec<Lo
         clock: logs.iter().find_map(|log| log.clock),
         marks,
         around,
+        restarts,
     };
     (summary, told)
 }

@@ -55,7 +55,7 @@ sh -c "$5" && await "$1" "$2" yes :
 /// Empties the folder `$1`, which may be a mount, creates the file `$2`, and runs the commands that follow. They must not inherit
 /// the daemon's lock.
 const WIPE: &str = r#"
-rm -rf "$1"/* "$1"/.[!.]* "$1"/..?* && : >"$2" && sync -f "$2" || exit 1
+rm -rf "$1"/* "$1"/.[!.]* "$1"/..?* && { [ ! -d "$1" ] || sync -d "$1"; } && : >"$2" && sync -f "$2" || exit 1
 shift 2
 for step; do sh -c "$step" 9<&- || exit 1; done
 "#;

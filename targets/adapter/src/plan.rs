@@ -127,7 +127,8 @@ impl Plan {
             let key = format!("chores.{name}");
             chores.push(Chore {
                 name: name.clone(),
-                run: script(&key, &chore.run)?,
+                run: script(&key, &chore.run)?
+                    .telling(&chore.run.0.fill(&scope).unwrap_or_default()),
                 look: asks(&key, &chore.look, ASKING)?,
             });
         }

@@ -254,6 +254,9 @@ impl DataFiles for Artemis {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![Self::data()]
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/etc/broker.xml")]
+    }
 }
 
 impl Primaries for Artemis {

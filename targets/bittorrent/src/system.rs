@@ -209,4 +209,7 @@ impl DataFiles for Transmission {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![format!("{HOME}/data")]
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/settings.json")]
+    }
 }

@@ -13,6 +13,7 @@ cd "$2" || exit 1
 port=$3
 shift 3
 for words; do
+  echo "${schism_tells}nodetool $words"
   (exec_java -Xmx96m $opened -Duser.home="$PWD" -cp "$PWD:$jars" org.apache.cassandra.tools.NodeTool -p "$port" $words >&2) || exit
 done
 "#;

@@ -220,4 +220,7 @@ impl DataFiles for Cassandra {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![Self::data()]
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/cassandra.yaml")]
+    }
 }

@@ -23,6 +23,7 @@ if [ "$(number member_id)" = "$(number leader)" ]; then echo leads; else echo fo
 const COMPACT: &str = r#"
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$1
 revision=$(etcdctl endpoint status -w json | sed -n 's/.*"revision":\([0-9]*\).*/\1/p')
+echo "${schism_tells}etcdctl compact $revision"
 etcdctl compact "$revision" >/dev/null
 "#;
 const COMPACTED: &str = r#"
@@ -32,11 +33,13 @@ etcdctl endpoint hashkv -w json | sed -n 's/.*"compact_revision":\([0-9]*\).*/co
 /// Makes the member rewrite its database. Meanwhile, the member answers no requests.
 const DEFRAGMENT: &str = r#"
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$1
+echo "${schism_tells}etcdctl defrag"
 etcdctl defrag --command-timeout=20s >/dev/null
 "#;
 /// Saves a snapshot of the member's database in the file `$2`, as a backup.
 const SNAPSHOT: &str = r#"
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$1
+echo "${schism_tells}etcdctl snapshot save $2"
 said=$(etcdctl snapshot save --command-timeout=20s "$2" 2>&1) || { echo "$said" | tail -n 1 >&2; exit 1; }
 "#;
 const SAVED: &str = r#"stat -c 'saved at %y' "$1" 2>/dev/null || echo none"#;

@@ -213,4 +213,7 @@ impl DataFiles for Ethereum {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![format!("{HOME}/data")]
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/network.toml")]
+    }
 }

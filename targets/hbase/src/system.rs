@@ -184,4 +184,7 @@ impl DataFiles for Hbase {
         }
         directories
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/hbase-site.xml")]
+    }
 }

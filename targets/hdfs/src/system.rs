@@ -102,7 +102,7 @@ impl Hdfs {
     /// Syncs all files of a new cluster to the disks. HDFS writes some files only at its first start, and does not sync them. In
     /// normal use, these files would reach the disk long before any power failure, but a test may cut the power within seconds.
     pub fn sync(&self, cluster: &Cluster) -> Result<(), Error> {
-        let sync = Command::script(r#"find "$1" -type f -exec sync {} +"#, [Self::data()]);
+        let sync = Command::script(r#"find "$1" -type f -exec sync -d {} +"#, [Self::data()]);
         let sync = sync.root().idempotent();
         cluster.on_all(&self.nodes, |_, remote| remote.run(&sync))
     }
@@ -271,6 +271,9 @@ impl Daemons for Hdfs {
 impl DataFiles for Hdfs {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![Self::data()]
+    }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/hdfs-site.xml")]
     }
 }
 

@@ -115,6 +115,7 @@ public final class Operator {
         for (String topic : topics(USED)) {
             changes.put(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(new AlterConfigOp(roll, AlterConfigOp.OpType.SET)));
         }
+        tell("incrementalAlterConfigs: set segment.ms=" + roll.value() + " on " + changes.keySet());
         admin.incrementalAlterConfigs(changes).all().get();
     }
 
@@ -122,6 +123,7 @@ public final class Operator {
     private static void replaceTopic() throws Exception {
         List<String> old = topics(SCRATCH + broker + "-");
         String name = SCRATCH + broker + "-" + Long.toHexString(new Random().nextLong());
+        tell("createTopics: " + name + "; deleteTopics: " + old);
         admin.createTopics(List.of(new NewTopic(name, Map.of(0, chosen(List.of(broker), brokers()))))).all().get();
         admin.deleteTopics(old).all().get();
     }
@@ -130,7 +132,13 @@ public final class Operator {
     private static void finalizeUpgrade() throws Exception {
         short newest = admin.describeFeatures().featureMetadata().get().supportedFeatures().get(METADATA).maxVersion();
         FeatureUpdate update = new FeatureUpdate(newest, FeatureUpdate.UpgradeType.UPGRADE);
+        tell("updateFeatures: " + METADATA + "=" + newest);
         admin.updateFeatures(Map.of(METADATA, update), new UpdateFeaturesOptions()).all().get();
+    }
+
+    /** Records a request of a chore with the fault. */
+    private static void tell(String request) {
+        System.out.println(System.getenv("schism_tells") + request);
     }
 
     /** Returns as many brokers as a partition needs, and prefers those in the first list. */

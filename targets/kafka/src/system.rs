@@ -239,6 +239,9 @@ impl DataFiles for Kafka {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![Self::data()]
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/server.properties")]
+    }
 }
 
 impl Primaries for Kafka {

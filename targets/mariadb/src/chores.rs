@@ -8,12 +8,13 @@ use control::{Chore, Command};
 use crate::{product::SPACE, settings::Settings};
 
 /// Defines `each SQL`, which runs the statements that a query returns for the tables of the run. In the query, `tables` has one row
-/// for each table, with its `name`.
+/// for each table, with its `name`. `tell SQL` records statements with the fault.
 const EACH: &str = r#"
 each() {
   statements=$(writer "WITH tables AS (SELECT table_name AS name FROM information_schema.tables WHERE table_schema = '~') $1") &&
-    writer "$statements"
+    tell "$statements" && writer "$statements"
 }
+tell() { printf '%s\n' "$1" | sed "s/^/$schism_tells/"; }
 "#;
 
 const OPTIMIZE: &str = r#"each "SELECT CONCAT('OPTIMIZE TABLE ~.', name, ';') FROM tables""#;
@@ -52,10 +53,18 @@ pub(crate) fn all(settings: &Settings, command: impl Fn(&str) -> Command) -> Vec
         ("optimize", OPTIMIZE, TABLE_IDS),
         ("alter-column", COLUMN, COLUMNS),
         ("alter-index", INDEX, INDEXES),
-        ("flush-tables", "here 'FLUSH LOCAL TABLES'", FLUSHES),
+        (
+            "flush-tables",
+            "tell 'FLUSH LOCAL TABLES;' && here 'FLUSH LOCAL TABLES'",
+            FLUSHES,
+        ),
     ];
     if settings.binary_log {
-        all.push(("flush-logs", "here 'FLUSH LOCAL LOGS'", LAST_LOG));
+        all.push((
+            "flush-logs",
+            "tell 'FLUSH LOCAL LOGS;' && here 'FLUSH LOCAL LOGS'",
+            LAST_LOG,
+        ));
     }
     let command = |script| command(&format!("{EACH}{script}").replace('~', SPACE));
     let chore = |(name, run, look): (&str, _, _)| Chore {

@@ -95,7 +95,7 @@ create() {
 if [ ! -d "$data/mysql" ]; then
   create "$@" >"$home/install.log" 2>&1 || { grep -m 5 ERROR "$home/install.log" >&2 || tail -n 5 "$home/install.log" >&2; exit 1; }
   # Without this sync, a power failure could lose the newly created system tables and the clients' user.
-  find "$data" -exec sync {} +
+  find "$data" -exec sync -d {} +
 fi
 [ -n "$members" ] || exec mariadbd "$@"
 if [ -n "$founder" ] && [ ! -e "$home/founded" ]; then
@@ -427,7 +427,9 @@ impl Administration for Mariadb {
         if upgrades.is_some_and(|upgrades| !upgrades.reversible() && upgrades.is_upgraded(node)) {
             all.push(Chore {
                 name: "upgrade-tables".to_owned(),
-                run: self.tool(UPGRADE_TABLES),
+                run: self
+                    .tool(UPGRADE_TABLES)
+                    .telling("mariadb-upgrade --force --skip-write-binlog"),
                 look: self.tool(UPGRADED_AT).idempotent(),
             });
         }

@@ -86,7 +86,7 @@ impl Membership for Mongodb {
     /// Deletes the data before the member is added. A removed server still runs: it would rejoin at once, vote and acknowledge
     /// writes, and then forget all that.
     fn add(&self, member: &Node, _: &[Node]) -> Command {
-        let delete = r#"command find "$1/data" -mindepth 1 -delete && sync -f "$1/data""#;
+        let delete = r#"command find "$1/data" -mindepth 1 -delete && sync -d "$1/data""#;
         let steps = [
             self.kill(member),
             self.daemon(member).while_gone(delete, [HOME]),

@@ -179,6 +179,9 @@ impl DataFiles for Mongodb {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![format!("{HOME}/data")]
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/mongod.conf")]
+    }
 }
 
 impl Primaries for Mongodb {

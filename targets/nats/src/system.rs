@@ -53,7 +53,7 @@ const PREPARE: &str =
     r#"umask 077 && mkdir -p "$1/data" && cat >"$1/nats.conf" && sync "$1/nats.conf" "$1""#;
 
 /// Syncs the data of a node. The server may remove files meanwhile.
-const SYNC: &str = r#"find "$1/data" -exec sync {} + 2>/dev/null; exit 0"#;
+const SYNC: &str = r#"find "$1/data" -exec sync -d {} + 2>/dev/null; exit 0"#;
 
 /// NATS servers, one on each node.
 pub struct Nats {
@@ -296,6 +296,9 @@ impl Daemons for Nats {
 impl DataFiles for Nats {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![format!("{HOME}/data")]
+    }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/nats.conf")]
     }
 }
 

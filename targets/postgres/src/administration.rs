@@ -112,10 +112,12 @@ impl Administration for Postgres {
     fn chores(&self, node: &Node) -> Vec<Chore> {
         let all = chores::ALL.iter().map(|chore| Chore {
             name: chore.name.to_owned(),
-            run: self.ask(
-                self.anywhere(),
-                &format!("{}{}", chores::PREAMBLE, chore.run),
-            ),
+            run: self
+                .ask(
+                    self.anywhere(),
+                    &format!("{}{}", chores::PREAMBLE, chore.run),
+                )
+                .telling(chore.run),
             look: self.ask(self.anywhere(), chore.look),
         });
         all.chain(self.upgrade(node)).collect()

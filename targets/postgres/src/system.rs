@@ -63,7 +63,7 @@ as_user env TZ=GMT "$bin/initdb" -D "$home/data" -U postgres --pwfile=password -
 rm -f password
 printf 'host all all all scram-sha-256\nhost replication all all scram-sha-256\n' >>data/pg_hba.conf
 # Without this sync, a power failure would lose the new lines of pg_hba.conf.
-sync data/pg_hba.conf data
+sync -d data/pg_hba.conf data
 "#;
 
 /// Runs a server. The primary may change while a standby tries to copy the data, so the script looks up the primary before each
@@ -79,7 +79,7 @@ while follows && [ ! -e "$data/standby.signal" ]; do
   leader=$(cat "$home/leader")
   (binaries pg_basebackup &&
     as_user "$bin/pg_basebackup" -d "host=$leader port=$port user=postgres connect_timeout=2" -D "$data" -X stream -c fast) &&
-    touch "$data/standby.signal" && chown "$user" "$data/standby.signal" && sync "$data/standby.signal" "$data" && break
+    touch "$data/standby.signal" && chown "$user" "$data/standby.signal" && sync -d "$data/standby.signal" "$data" && break
   sleep 0.2
 done
 rm -f "$data/postmaster.pid"

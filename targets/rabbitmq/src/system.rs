@@ -284,6 +284,12 @@ impl DataFiles for Rabbitmq {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![format!("{HOME}/data")]
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![
+            format!("{HOME}/rabbitmq.conf"),
+            format!("{HOME}/advanced.config"),
+        ]
+    }
 }
 
 impl Primaries for Rabbitmq {

@@ -297,6 +297,12 @@ impl DataFiles for Redis {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![format!("{HOME}/data")]
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![
+            format!("{HOME}/redis.conf"),
+            format!("{HOME}/sentinel.conf"),
+        ]
+    }
 }
 
 impl Primaries for Redis {

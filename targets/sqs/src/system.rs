@@ -138,4 +138,7 @@ impl DataFiles for Elasticmq {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![Self::data()]
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/elasticmq.conf")]
+    }
 }

@@ -89,14 +89,16 @@ list_version() { survey && echo "$version"; }
 same_members() { reconfig -members "$(printf '%s\n' "$members" | paste -s -d, -)"; }
 reconfigure() {
   first=$(list_version) || { echo "the server has no leader" >&2; exit 1; }
+  echo "${schism_tells}reconfig -members (the same members as before)"
   insist renewed same_members
 }
 
 oldest_snapshot() { find "$home/data" -name 'snapshot.*' -printf '%T@ %f\n' | sort -n | head -n 1; }
 # The server does not sync its snapshots, and those that remain are now the only copy of the older changes.
-sync_snapshots() { sync "$home"/data/version-2/snapshot.* "$home/data/version-2"; }
+sync_snapshots() { sync -d "$home"/data/version-2/snapshot.* "$home/data/version-2"; }
 purge() {
   sync_snapshots || return
+  echo "${schism_tells}java org.apache.zookeeper.server.PurgeTxnLog $home/data $home/data -n 3"
   tool org.apache.zookeeper.server.PurgeTxnLog "$home/data" "$home/data" -n 3 >/dev/null
   purged=$?
   sync_snapshots && return $purged

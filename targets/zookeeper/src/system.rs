@@ -190,6 +190,9 @@ impl DataFiles for Zookeeper {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![Self::data()]
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/zoo.cfg")]
+    }
 }
 
 impl Primaries for Zookeeper {

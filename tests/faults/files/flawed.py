@@ -1,6 +1,7 @@
 """A durable store of registers on one node, with one chosen flaw. Usage: flawed.py ADDRESS PORT DATA FLAW.
 
-The store is correct if FLAW is `none`. It then stops if it cannot write to its disk.
+With the FLAW `none`, the store survives the end of its process, and stops if it cannot write to its disk. With `syncs`, it also survives a
+power failure.
 """
 
 import ctypes
@@ -48,6 +49,19 @@ def die():
     os.abort()
 
 
+def sync(file):
+    file.flush()
+    if flaw == "syncs-all":
+        ctypes.CDLL(None).syncfs(file.fileno())
+    elif flaw.startswith("syncs"):
+        try:
+            os.fsync(file.fileno())
+        except OSError:
+            if flaw != "syncs-again":
+                raise
+            os.fsync(file.fileno())
+
+
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.answer(json.dumps({"value": values.get(self.path)}))
@@ -66,6 +80,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         try:
             with journal.open("a") as file:
                 file.write(json.dumps([self.path, value]) + "\n")
+                sync(file)
         except OSError as error:
             print("stopping:", error, flush=True)
             if flaw == "segfaults":

@@ -5,17 +5,15 @@ use std::{
     io::{self, BufRead, BufReader, Write},
     os::unix::net::{UnixListener, UnixStream},
     path::Path,
-    sync::Arc,
     time::Duration,
 };
 
-use fuser::Notifier;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    outage::{Lost, Outage},
     rules::Rule,
-    state::{Lost, State, Stats},
-    survival::Survive,
+    state::Stats,
     traps::{Told, Wish},
 };
 
@@ -27,14 +25,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Request {
     /// Simulate a power failure.
-    Lose {
-        /// The unsynced changes that survive.
-        survive: Survive,
-        /// The seed for choosing the surviving changes at random.
-        seed: u64,
-        /// Whether unsynced changes to names are lost, too.
-        names: bool,
-    },
+    Lose(Outage),
     /// Remember the unsynced changes to names from now on.
     Journal,
     /// Write all unsynced contents to the disk.
@@ -82,58 +73,26 @@ pub(super) fn ask(socket: &Path, request: &Request) -> io::Result<Answer> {
 }
 
 /// Answers clients, one after the other, as long as the process lives.
-pub(super) fn serve(listener: &UnixListener, state: &Arc<State>, kernel: &Notifier) {
+pub(super) fn serve(
+    listener: &UnixListener,
+    mut answer: impl FnMut(Request) -> io::Result<Answer>,
+) {
     for stream in listener.incoming().flatten() {
         // Ignore errors: if the client has gone away, nobody needs the answer.
-        let _ = one(stream, state, kernel);
+        let _ = one(stream, &mut answer);
     }
 }
 
-fn one(stream: UnixStream, state: &State, kernel: &Notifier) -> io::Result<()> {
+fn one(stream: UnixStream, answer: impl FnOnce(Request) -> io::Result<Answer>) -> io::Result<()> {
     stream.set_read_timeout(Some(PATIENCE))?;
     stream.set_write_timeout(Some(PATIENCE))?;
     let mut line = String::new();
     BufReader::new(&stream).read_line(&mut line)?;
     let answer = match serde_json::from_str(&line) {
-        Ok(request) => answer(request, state, kernel),
+        Ok(request) => answer(request).unwrap_or_else(|e| Answer::Error(e.to_string())),
         Err(e) => Answer::Error(format!("invalid request: {e}")),
     };
     let mut line = serde_json::to_vec(&answer)?;
     line.push(b'\n');
     (&stream).write_all(&line)
-}
-
-fn answer(request: Request, state: &State, kernel: &Notifier) -> Answer {
-    let done = |result: io::Result<Answer>| result.unwrap_or_else(|e| Answer::Error(e.to_string()));
-    match request {
-        Request::Lose {
-            survive,
-            seed,
-            names,
-        } => done(state.lose(survive, seed, names, kernel).map(Answer::Lost)),
-        Request::Journal => {
-            state.names.keep();
-            Answer::Done
-        }
-        Request::WriteBack => done(state.write_all_back().map(|()| Answer::Done)),
-        Request::Moments(wish) => Answer::Moments(state.traps.grant(wish)),
-        Request::Fail(rule) => {
-            state.rules.add(rule);
-            // Empty the kernel's page cache. Otherwise the kernel would read cached data without asking the filesystem, and the
-            // rule would not apply.
-            state.invalidate(kernel);
-            Answer::Done
-        }
-        Request::Clear(name) => {
-            state.rules.clear(name.as_deref());
-            state.traps.clear(name.as_deref());
-            Answer::Done
-        }
-        Request::Stats => Answer::Stats(state.stats()),
-        Request::HoldNothing => {
-            state.rules.clear(None);
-            state.traps.clear(None);
-            done(state.hold_nothing().map(|()| Answer::Done))
-        }
-    }
 }

@@ -2,23 +2,32 @@
 //! then written to the disk. A simulated power failure can lose unsynced changes.
 
 use std::{
+    collections::HashMap,
     fs::File,
     io,
+    ops::Range,
     os::unix::fs::FileExt,
-    time::{Duration, SystemTime},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::{Duration, Instant, SystemTime},
 };
 
 use rand::Rng;
 use rustix::{
-    fd::BorrowedFd,
+    fd::{AsFd, BorrowedFd},
     fs::{self, OFlags, Timespec, Timestamps, UTIME_OMIT},
 };
 
 use super::{
-    image::{Change, Image},
+    image::{Change, Image, Pending},
     nodes::by_descriptor,
     survival::{Survive, survivors},
 };
+
+/// The size of a page of the kernel's cache, and of a block of the disk.
+pub(super) const PAGE: u64 = 4096;
 
 /// The content of a file. It is kept while the file is open, and while the file has changes that are not on the disk.
 pub(super) struct Content {
@@ -27,38 +36,69 @@ pub(super) struct Content {
     writable: bool,
     /// The time of the last change, if the disk does not have this time yet.
     changed: Option<SystemTime>,
+    held: Held,
     /// The number of open handles.
     pub(super) opens: u64,
+    /// Whether the writes that were given up leave the cache when the last handle is closed.
+    pub(super) evicts: bool,
+    /// For each thread that is in a write with O_SYNC or O_DSYNC, the bytes that it has written.
+    pub(super) awaited: HashMap<u32, Range<u64>>,
+}
+
+/// A file's share of the bytes that all files hold in memory.
+struct Held {
+    own: u64,
+    all: Arc<AtomicU64>,
+}
+
+impl Held {
+    fn set(&mut self, bytes: u64) {
+        self.all.fetch_add(bytes, Ordering::Relaxed);
+        self.all.fetch_sub(self.own, Ordering::Relaxed);
+        self.own = bytes;
+    }
+}
+
+impl Drop for Held {
+    fn drop(&mut self) {
+        self.set(0);
+    }
 }
 
 /// The effect of a power failure on a file.
-#[derive(Debug, Default, Clone, Copy)]
 pub(super) struct Loss {
-    /// The number of lost changes.
-    pub(super) changes: u64,
+    /// The size that processes saw, and the size afterwards.
+    pub(super) sizes: (u64, u64),
+    /// The changes that are lost, wholly or in part.
+    pub(super) lost: Vec<Pending>,
     /// The number of lost bytes.
     pub(super) bytes: u64,
     /// The number of bytes that reached the disk although they were not synced.
     pub(super) kept: u64,
+    /// Whether a sync had failed, and writes were given up.
+    pub(super) forgotten: bool,
 }
 
 impl Content {
-    /// Opens the content of the file that the descriptor `at` refers to.
-    pub(super) fn open(at: BorrowedFd<'_>, writable: bool) -> io::Result<Self> {
-        let disk = reopen(at, writable)?;
+    /// Opens the content of the file that the descriptor `at` refers to. `held` counts the unsynced bytes of all files.
+    pub(super) fn open(at: BorrowedFd<'_>, held: Arc<AtomicU64>) -> io::Result<Self> {
+        let disk = reopen(at, OFlags::RDONLY)?;
         Ok(Self {
             image: Image::new(disk.metadata()?.len()),
             disk,
-            writable,
+            writable: false,
             changed: None,
+            held: Held { own: 0, all: held },
             opens: 0,
+            evicts: false,
+            awaited: HashMap::new(),
         })
     }
 
     /// Reopens the file on the disk for writing, if necessary.
     pub(super) fn writable(&mut self, at: BorrowedFd<'_>) -> io::Result<()> {
         if !self.writable {
-            self.disk = reopen(at, true)?;
+            self.disk = reopen(at, OFlags::RDWR)?;
             self.writable = true;
         }
         Ok(())
@@ -81,9 +121,9 @@ impl Content {
         self.image.is_clean()
     }
 
-    /// Returns the number of bytes in memory that must still be written to the disk.
-    pub(super) fn held(&self) -> u64 {
-        self.image.unsynced().iter().map(Change::bytes).sum()
+    /// Returns the changes that the disk does not have yet, oldest first.
+    pub(super) fn unsynced(&self) -> &[Pending] {
+        self.image.unsynced()
     }
 
     /// Reads `len` bytes from the offset `at`. Returns fewer bytes if the file ends earlier.
@@ -92,54 +132,92 @@ impl Content {
             .read(at, len, |at, out| read_at(&self.disk, at, out))
     }
 
-    /// Changes the file in memory only. Returns the number of additional bytes in memory.
-    pub(super) fn change(&mut self, change: Change) -> u64 {
-        let bytes = change.bytes();
-        self.image.change(change);
+    /// Changes the file in memory only.
+    pub(super) fn change(&mut self, pending: Pending) {
+        self.held.set(self.held.own + pending.change.bytes());
+        self.image.change(pending);
         self.changed = Some(SystemTime::now());
-        bytes
     }
 
-    /// Writes the unsynced changes to the file on the disk. Returns the number of bytes that are no longer held in memory. This
-    /// does not flush the disk's own cache. To flush that cache without blocking other users of the file, sync the handle that
+    /// Leaves a change to the filesystem below, which is a real one.
+    pub(super) fn pass_on(&mut self, work: impl FnOnce(&File) -> io::Result<()>) -> io::Result<()> {
+        let done = work(&self.disk);
+        self.image = Image::new(self.disk.metadata()?.len());
+        done
+    }
+
+    /// Writes the wanted changes to the file on the disk. Returns the time of the last of them that is in the filesystem's journal.
+    /// This does not flush the disk's own cache. To flush that cache without blocking other users of the file, sync the handle that
     /// [`Content::disk`] returns.
-    pub(super) fn sync(&mut self) -> io::Result<u64> {
-        let bytes = self.held();
-        for change in self.image.unsynced() {
-            apply(&self.disk, change)?;
+    pub(super) fn settle(
+        &mut self,
+        wanted: impl Fn(&Pending) -> bool,
+    ) -> io::Result<Option<Instant>> {
+        if !self.unsynced().iter().any(&wanted) {
+            return Ok(None);
         }
-        if let Some(changed) = self.changed.take() {
+        let (taken, rest) = self.image.divide(wanted);
+        for one in &taken {
+            apply(&self.disk, &one.change)?;
+        }
+        if let Some(changed) = self.changed.take_if(|_| rest.is_empty()) {
             set_modified(&self.disk, changed)?;
         }
-        self.image.synced();
-        Ok(bytes)
+        self.image.settled(self.disk.metadata()?.len(), rest);
+        self.count();
+        Ok(taken.iter().rfind(|one| one.journaled).map(|one| one.at))
     }
 
-    /// Gives up on writing the unsynced changes, after a failed sync that will not be retried. Returns the number of bytes in
-    /// these changes.
-    pub(super) fn forget(&mut self) -> u64 {
-        let bytes = self.held();
+    /// Works like [`Content::settle`] for the writes to the pages with these bytes, and for all changes of the size.
+    pub(super) fn settle_pages(&mut self, bytes: Range<u64>) -> io::Result<Option<Instant>> {
+        let pages = bytes.start / PAGE * PAGE..bytes.end.next_multiple_of(PAGE);
+        self.image.split(pages.start);
+        self.image.split(pages.end);
+        self.settle(|one| (one.change.written()).is_none_or(|it| pages.contains(&it.start)))
+    }
+
+    /// Gives up on the unsynced writes, after a failed sync that will not be retried.
+    pub(super) fn forget(&mut self) {
         self.image.forget();
-        bytes
+        self.count();
     }
 
-    /// Simulates a power failure: afterwards, processes see only what the disk has. Returns the number of bytes that are no
-    /// longer held in memory, and a summary of what was lost.
-    pub(super) fn lose(&mut self, how: Survive, rng: &mut impl Rng) -> io::Result<(u64, Loss)> {
-        let (log, bytes) = (self.image.unsynced(), self.held());
-        let kept = survivors(log, how, rng);
-        let kept_bytes = kept.iter().map(Change::bytes).sum();
-        let loss = Loss {
-            changes: (log.len() as u64).saturating_sub(kept.len() as u64),
-            bytes: bytes - kept_bytes,
-            kept: kept_bytes,
-        };
+    /// Shows what the disk has in place of the writes that were given up.
+    pub(super) fn evict(&mut self) -> io::Result<()> {
+        self.image.evict(self.disk.metadata()?.len());
+        self.evicts = false;
+        Ok(())
+    }
+
+    /// Simulates a power failure: afterwards, processes see only what the disk has. `how` decides which writes survive. A change of the
+    /// size that has not been settled is lost.
+    pub(super) fn lose(&mut self, how: Survive, rng: &mut impl Rng) -> io::Result<Loss> {
+        let writes = self.unsynced().iter().filter(|one| !one.is_size());
+        let writes = Vec::from_iter(writes.map(|one| one.change.clone()));
+        let kept = survivors(&writes, how, rng);
         for change in &kept {
             apply(&self.disk, change)?;
         }
-        self.image = Image::new(self.disk.metadata()?.len());
-        self.changed = None;
-        Ok((bytes, loss))
+        let mut whole = kept.iter().peekable();
+        let is_lost = |one: &&Pending| whole.next_if_eq(&&one.change).is_none();
+        let kept_bytes = kept.iter().map(Change::bytes).sum();
+        let loss = Loss {
+            sizes: (self.size(), self.disk.metadata()?.len()),
+            lost: self.unsynced().iter().filter(is_lost).cloned().collect(),
+            bytes: self.held.own - kept_bytes,
+            kept: kept_bytes,
+            forgotten: self.image.has_forgotten(),
+        };
+        self.image = Image::new(loss.sizes.1);
+        (self.changed, self.evicts) = (None, false);
+        self.awaited.clear();
+        self.count();
+        Ok(loss)
+    }
+
+    fn count(&mut self) {
+        let each = self.unsynced().iter().map(|one| one.change.bytes());
+        self.held.set(each.sum());
     }
 
     /// Returns another handle of the file on the disk, for flushing the disk's own cache.
@@ -148,12 +226,7 @@ impl Content {
     }
 }
 
-fn reopen(at: BorrowedFd<'_>, writable: bool) -> io::Result<File> {
-    let mode = if writable {
-        OFlags::RDWR
-    } else {
-        OFlags::RDONLY
-    };
+fn reopen(at: BorrowedFd<'_>, mode: OFlags) -> io::Result<File> {
     let path = by_descriptor(at);
     Ok(File::from(fs::open(
         path,
@@ -177,7 +250,20 @@ fn read_at(disk: &File, at: u64, out: &mut [u8]) -> io::Result<()> {
     Ok(())
 }
 
-fn apply(disk: &File, change: &Change) -> io::Result<()> {
+/// Writes with O_DIRECT. If the disk does not allow that for these bytes, writes them as usual.
+pub(super) fn write_directly(disk: &File, at: u64, data: &[u8]) -> io::Result<()> {
+    let mut room = vec![0; data.len() + PAGE as usize];
+    let skip = room.as_ptr().align_offset(PAGE as usize);
+    let aligned = &mut room[skip..skip + data.len()];
+    aligned.copy_from_slice(data);
+    match reopen(disk.as_fd(), OFlags::WRONLY | OFlags::DIRECT)?.write_all_at(aligned, at) {
+        Err(e) if e.kind() == io::ErrorKind::InvalidInput => disk.write_all_at(data, at),
+        done => done,
+    }
+}
+
+/// Makes a change to a file on the disk.
+pub(super) fn apply(disk: &File, change: &Change) -> io::Result<()> {
     match change {
         Change::Write { at, data } => disk.write_all_at(data, *at),
         Change::Resize { to } => disk.set_len(*to),

@@ -18,7 +18,7 @@ use std::{
         Arc, Mutex, PoisonError,
         atomic::{AtomicU64, Ordering},
     },
-    time::{Duration, SystemTime, UNIX_EPOCH},
+    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
 use fuser::{
@@ -38,8 +38,8 @@ use super::{
     image::Change,
     names::{Name, Naming},
     nodes::{self, Node, by_descriptor},
-    rules::Op,
-    state::State,
+    rules::{Blow, Op},
+    state::{Manner, Scope, State},
     traps::Step,
 };
 
@@ -76,7 +76,7 @@ impl Fuse {
         match node.attributes() {
             Ok(attributes) => Ok((node, attributes)),
             Err(e) => {
-                self.state.forget(INodeNo(node.id), 1);
+                self.state.nodes.forget(INodeNo(node.id), 1);
                 Err(e)
             }
         }
@@ -92,7 +92,7 @@ impl Fuse {
     }
 
     /// Passes an operation on a file through the traps.
-    fn pass(&self, req: &Request, step: Step, node: &Node) -> io::Result<()> {
+    fn pass(&self, req: &Request, step: Step, node: &Node) -> Result<(), Blow> {
         self.state
             .traps
             .pass(req.pid(), || (step, self.state.nodes.path(node)))
@@ -134,7 +134,17 @@ impl Fuse {
         if req.uid() != 0 || req.gid() != 0 {
             nodes::owned_by(&parent, name, req.uid(), req.gid())?;
         }
-        self.entry(&parent, name)
+        let (node, attributes) = self.entry(&parent, name)?;
+        node.past().created = true;
+        Ok((node, attributes))
+    }
+
+    /// Syncs a file, unless a trap refuses it.
+    fn sync(&self, req: &Request, node: &Node, scope: Scope) -> io::Result<()> {
+        match self.pass(req, Step::Sync, node) {
+            Ok(()) => self.state.sync(node, scope),
+            Err(blow) => Err(self.state.fail_sync(node, blow)),
+        }
     }
 
     fn opened(&self, node: &Node, flags: OpenFlags) -> io::Result<()> {
@@ -151,22 +161,13 @@ impl Fuse {
         let node = self.node(ino)?;
         self.pass(req, Step::Truncate, &node)?;
         let mode = FallocateFlags::from_bits_retain(mode as u32);
-        let keep = mode.contains(FallocateFlags::KEEP_SIZE);
-        let what = mode.difference(FallocateFlags::KEEP_SIZE);
-        let zeros = match what {
-            FallocateFlags::PUNCH_HOLE | FallocateFlags::ZERO_RANGE => true,
-            none if none.is_empty() => false,
-            _ => return Err(OsError::OPNOTSUPP.into()),
-        };
+        let known =
+            FallocateFlags::KEEP_SIZE | FallocateFlags::PUNCH_HOLE | FallocateFlags::ZERO_RANGE;
+        if !known.contains(mode) {
+            return Err(OsError::OPNOTSUPP.into());
+        }
         let end = at.checked_add(len).ok_or(OsError::FBIG)?;
-        if !keep && end > self.state.with_content(&node, |c| Ok(c.size()))? {
-            self.state
-                .change(&node, Change::Resize { to: end }, false)?;
-        }
-        if zeros {
-            self.state.change(&node, Change::Zero { at, len }, false)?;
-        }
-        Ok(())
+        self.state.reserve(&node, at..end, mode)
     }
 }
 
@@ -224,8 +225,8 @@ fn reply_attributes(result: io::Result<FileAttr>, reply: ReplyAttr) {
     }
 }
 
-fn durable(flags: OpenFlags) -> bool {
-    OFlags::from_bits_retain(flags.0 as u32).intersects(OFlags::SYNC | OFlags::DSYNC)
+fn has(flags: OpenFlags, any: OFlags) -> bool {
+    OFlags::from_bits_retain(flags.0 as u32).intersects(any)
 }
 
 impl Filesystem for Fuse {
@@ -243,7 +244,7 @@ impl Filesystem for Fuse {
     }
 
     fn forget(&self, _: &Request, ino: INodeNo, times: u64) {
-        self.state.forget(ino, times);
+        self.state.nodes.forget(ino, times);
     }
 
     fn getattr(&self, _: &Request, ino: INodeNo, _: Option<FileHandle>, reply: ReplyAttr) {
@@ -280,7 +281,8 @@ impl Filesystem for Fuse {
             }
             if let Some(to) = size {
                 self.pass(req, Step::Truncate, &node)?;
-                self.state.change(&node, Change::Resize { to }, false)?;
+                self.state
+                    .change(&node, Change::Resize { to }, Manner::Cached)?;
             }
             if atime.is_some() || mtime.is_some() {
                 if mtime.is_some()
@@ -376,7 +378,11 @@ impl Filesystem for Fuse {
                 .pass(req.pid(), || (Step::Rename, self.path((&from, name))))?;
             self.name(Naming::Rename((&from, name), (&to, newname), flags), || {
                 fs::renameat_with(from.at(), name, to.at(), newname, flags)
-            })
+            })?;
+            if let Some(node) = self.state.nodes.known(&to, newname) {
+                node.past().renamed = Some(Instant::now());
+            }
+            Ok(())
         };
         reply_empty(rename(), reply);
     }
@@ -395,7 +401,7 @@ impl Filesystem for Fuse {
             self.state
                 .traps
                 .pass(req.pid(), || (Step::Create, self.path((&parent, newname))))?;
-            self.name(Naming::Make((&parent, newname)), || {
+            self.name(Naming::Link((&parent, newname)), || {
                 fs::linkat(fs::CWD, old, parent.at(), newname, AtFlags::SYMLINK_FOLLOW)
             })?;
             self.entry(&parent, newname)
@@ -484,15 +490,31 @@ impl Filesystem for Fuse {
             data: data.into(),
         };
         let written = self.node(ino).and_then(|node| {
-            if !how.contains(WriteFlags::FUSE_WRITE_CACHE) {
-                let empty = node.content().as_ref().is_some_and(|c| c.size() == 0);
-                self.pass(
-                    req,
-                    if empty { Step::FirstWrite } else { Step::Write },
-                    &node,
-                )?;
+            if how.contains(WriteFlags::FUSE_WRITE_CACHE) {
+                return self.state.change(&node, change, Manner::Mapped);
             }
-            self.state.change(&node, change, durable(flags))
+            let empty = node.content().as_ref().is_some_and(|c| c.size() == 0);
+            let step = if empty { Step::FirstWrite } else { Step::Write };
+            self.pass(req, step, &node)?;
+            let direct = has(flags, OFlags::DIRECT);
+            let manner = if direct {
+                Manner::Direct
+            } else {
+                Manner::Cached
+            };
+            self.state.change(&node, change, manner)?;
+            let bytes = offset..offset + data.len() as u64;
+            match (has(flags, OFlags::SYNC | OFlags::DSYNC), direct) {
+                (false, _) => Ok(()),
+                // The kernel sends no request to sync after an asynchronous write.
+                (true, true) => self.sync(req, &node, Scope::Bytes(bytes)),
+                // The kernel's request to sync follows, but does not say which bytes it is for.
+                (true, false) => self.state.with_content(&node, |content| {
+                    let all = content.awaited.entry(req.pid()).or_insert(bytes.clone());
+                    *all = all.start.min(bytes.start)..all.end.max(bytes.end);
+                    Ok(())
+                }),
+            }
         });
         match written {
             Ok(()) => reply.written(data.len() as u32),
@@ -511,21 +533,19 @@ impl Filesystem for Fuse {
         reply: ReplyEmpty,
     ) {
         if let Ok(node) = self.node(ino) {
-            let mut content = node.content();
-            if let Some(open) = content.as_mut() {
-                open.opens = open.opens.saturating_sub(1);
-                if open.opens == 0 && open.is_clean() {
-                    *content = None;
-                }
-            }
+            self.state.close(&node);
         }
         reply.ok();
     }
 
-    fn fsync(&self, req: &Request, ino: INodeNo, _fh: FileHandle, _data: bool, reply: ReplyEmpty) {
+    fn fsync(&self, req: &Request, ino: INodeNo, _fh: FileHandle, data: bool, reply: ReplyEmpty) {
         let synced = self.node(ino).and_then(|node| {
-            self.pass(req, Step::Sync, &node)?;
-            self.state.sync(&node)
+            let awaited = node
+                .content()
+                .as_mut()
+                .and_then(|it| it.awaited.remove(&req.pid()));
+            let whole = if data { Scope::Data } else { Scope::All };
+            self.sync(req, &node, awaited.map_or(whole, Scope::Bytes))
         });
         reply_empty(synced, reply);
     }
@@ -587,7 +607,7 @@ impl Filesystem for Fuse {
             self.state
                 .rules
                 .strike(Op::Sync, || self.state.nodes.path(&node))?;
-            self.state.names.synced(&node);
+            self.state.commit(self.state.names.last_of(&node, false))?;
             std::fs::File::open(by_descriptor(node.at()))?.sync_all()
         };
         reply_empty(sync(), reply);

@@ -5,7 +5,7 @@
 //! The list also keeps data that later writes have replaced, because a disk may keep any of the writes when the power fails. Only
 //! written data takes up memory: extending a file or punching a hole allocates no zeros.
 
-use std::{collections::BTreeMap, io, sync::Arc};
+use std::{collections::BTreeMap, io, ops::Range, sync::Arc, time::Instant};
 
 /// A change to the content of a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,6 +39,79 @@ impl Change {
             Self::Resize { .. } | Self::Zero { .. } => 0,
         }
     }
+
+    /// Returns the bytes of the file that a write covers.
+    pub(super) fn written(&self) -> Option<Range<u64>> {
+        match self {
+            Self::Write { at, data } => Some(*at..at + data.len() as u64),
+            Self::Resize { .. } | Self::Zero { .. } => None,
+        }
+    }
+
+    /// Returns the part of a write that is within this range.
+    fn part(&self, range: Range<u64>) -> Option<Self> {
+        let (Self::Write { at, data }, Some(own)) = (self, self.written()) else {
+            return None;
+        };
+        let part = own.start.max(range.start)..own.end.min(range.end);
+        match part == own {
+            true => Some(self.clone()),
+            false => (!part.is_empty()).then(|| Self::Write {
+                at: part.start,
+                data: data[(part.start - at) as usize..(part.end - at) as usize].into(),
+            }),
+        }
+    }
+
+    /// Returns what is left to do of a write if a later change reaches the disk before it.
+    fn under(&self, later: &Self) -> [Option<Self>; 2] {
+        match (self, later) {
+            (_, Self::Write { at, data }) => [
+                self.part(0..*at),
+                self.part(at + data.len() as u64..u64::MAX),
+            ],
+            (_, Self::Resize { to }) => [self.part(0..*to), None],
+            // The write keeps its length, because it may be what gives the file its size.
+            (Self::Write { at, data }, Self::Zero { at: hole, len }) => {
+                let place = |offset: u64| (offset.saturating_sub(*at) as usize).min(data.len());
+                let mut data = data.to_vec();
+                data[place(*hole)..place(hole + len)].fill(0);
+                let data = data.into();
+                [Some(Self::Write { at: *at, data }), None]
+            }
+            _ => [Some(self.clone()), None],
+        }
+    }
+}
+
+/// A change that the disk does not have yet.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Pending {
+    pub(super) change: Change,
+    pub(super) at: Instant,
+    /// Whether it is a write with O_DIRECT. Such a write waits in the disk's own cache, and not in the kernel's.
+    pub(super) direct: bool,
+    /// Whether the filesystem must enter it in its journal. Only an overwrite needs no entry.
+    pub(super) journaled: bool,
+}
+
+impl Pending {
+    /// Returns whether the change consists of nothing but its entry in the journal.
+    pub(super) fn is_size(&self) -> bool {
+        self.change.written().is_none()
+    }
+
+    /// Returns whether the change is durable once the journal is committed up to it.
+    pub(super) fn awaits_commit(&self) -> bool {
+        self.is_size() || self.direct && self.journaled
+    }
+
+    fn with(&self, change: Change) -> Self {
+        Self {
+            change,
+            ..self.clone()
+        }
+    }
 }
 
 /// The content of a file.
@@ -50,7 +123,7 @@ pub(super) struct Image {
     shown: u64,
     /// The changed parts that overlay the disk's content, by the offset of their first byte. They do not overlap.
     pieces: BTreeMap<u64, Piece>,
-    unsynced: Vec<Change>,
+    unsynced: Vec<Pending>,
     /// Whether there are changes that will never be written to the disk.
     forgotten: bool,
 }
@@ -99,7 +172,7 @@ impl Image {
     }
 
     /// Returns the changes that the disk does not have yet, oldest first.
-    pub(super) fn unsynced(&self) -> &[Change] {
+    pub(super) fn unsynced(&self) -> &[Pending] {
         &self.unsynced
     }
 
@@ -108,9 +181,14 @@ impl Image {
         self.unsynced.is_empty() && !self.forgotten
     }
 
+    /// Returns whether writes were given up.
+    pub(super) fn has_forgotten(&self) -> bool {
+        self.forgotten
+    }
+
     /// Applies a change.
-    pub(super) fn change(&mut self, change: Change) {
-        match &change {
+    pub(super) fn change(&mut self, pending: Pending) {
+        match &pending.change {
             Change::Write { at, data } => {
                 let len = data.len() as u64;
                 self.lay(*at, len, Some((data.clone(), 0)));
@@ -129,7 +207,7 @@ impl Image {
                 self.lay(*at, len, None);
             }
         }
-        self.unsynced.push(change);
+        self.unsynced.push(pending);
     }
 
     /// Reads `len` bytes, or fewer if the file ends first. `disk` fills a buffer with the disk's content at a given offset.
@@ -164,21 +242,61 @@ impl Image {
         Ok(out)
     }
 
-    /// Records that the disk now has all changes, except those that were given up ([`forget`](Self::forget)).
-    pub(super) fn synced(&mut self) {
-        self.unsynced.clear();
-        if !self.forgotten {
-            *self = Self::new(self.size);
+    /// Divides the unsynced changes into the wanted ones, to be applied to the disk in their order, and what then remains to be done.
+    /// A change never overtakes an earlier change of the size.
+    pub(super) fn divide(&self, wanted: impl Fn(&Pending) -> bool) -> (Vec<Pending>, Vec<Pending>) {
+        let last = self.unsynced.iter().rposition(&wanted);
+        let (mut taken, mut rest) = (Vec::new(), Vec::<Pending>::new());
+        for (place, one) in self.unsynced.iter().enumerate() {
+            if !(wanted(one) || one.is_size() && Some(place) < last) {
+                rest.push(one.clone());
+                continue;
+            }
+            let left = |earlier: Pending| {
+                let parts = earlier.change.under(&one.change).into_iter().flatten();
+                parts.map(move |part| earlier.with(part))
+            };
+            rest = rest.into_iter().flat_map(left).collect();
+            taken.push(one.clone());
         }
+        (taken, rest)
     }
 
-    /// Gives up the unsynced changes, because the disk refused them and the write will not be retried. Processes still see them
+    /// Divides each write that crosses this offset.
+    pub(super) fn split(&mut self, offset: u64) {
+        let parts = |one: Pending| {
+            let parts = match one.is_size() {
+                true => [Some(one.change.clone()), None],
+                false => [0..offset, offset..u64::MAX].map(|side| one.change.part(side)),
+            };
+            parts.into_iter().flatten().map(move |part| one.with(part))
+        };
+        self.unsynced = self.unsynced.drain(..).flat_map(parts).collect();
+    }
+
+    /// Records that the file on the disk now has this size, and lacks only these changes and those that were given up.
+    pub(super) fn settled(&mut self, size: u64, rest: Vec<Pending>) {
+        if self.forgotten {
+            self.unsynced = rest;
+            return;
+        }
+        *self = Self::new(size);
+        rest.into_iter().for_each(|one| self.change(one));
+    }
+
+    /// Gives up the unsynced writes, because the disk refused them and they will not be retried. Processes still see them
     /// until the power fails. Linux's page cache behaves in the same way: it marks pages as clean although they were not written.
     pub(super) fn forget(&mut self) {
-        if !self.unsynced.is_empty() {
-            self.unsynced.clear();
-            self.forgotten = true;
-        }
+        let before = self.unsynced.len();
+        self.unsynced.retain(Pending::is_size);
+        self.forgotten |= self.unsynced.len() < before;
+    }
+
+    /// Stops showing the writes that were given up. `size` is that of the file on the disk.
+    pub(super) fn evict(&mut self, size: u64) {
+        let rest = std::mem::take(&mut self.unsynced);
+        self.forgotten = false;
+        self.settled(size, rest);
     }
 
     fn read_disk(
@@ -257,6 +375,22 @@ mod tests {
         image.read(0, 1000, whole).unwrap()
     }
 
+    fn pending(change: Change, direct: bool) -> Pending {
+        Pending {
+            change,
+            at: Instant::now(),
+            direct,
+            journaled: true,
+        }
+    }
+
+    /// Writes the wanted changes to the disk.
+    fn settle(image: &mut Image, disk: &mut Vec<u8>, wanted: impl Fn(&Pending) -> bool) {
+        let (taken, rest) = image.divide(wanted);
+        taken.iter().for_each(|one| apply(&one.change, disk));
+        image.settled(disk.len() as u64, rest);
+    }
+
     fn change() -> impl Strategy<Value = Change> {
         prop_oneof![
             (0..60_u64, proptest::collection::vec(1..=255_u8, 1..20)).prop_map(|(at, data)| {
@@ -272,7 +406,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn an_image_reads_the_same_as_a_plain_byte_vector(
+        fn an_image_reads_the_same_as_a_plain_byte_vector_whatever_reaches_the_disk_first(
             start in proptest::collection::vec(1..=255_u8, 0..60),
             steps in proptest::collection::vec((change(), 0..10_u8, 0..70_u64, 0..40_usize), 0..40),
         ) {
@@ -280,12 +414,19 @@ mod tests {
             let mut image = Image::new(disk.len() as u64);
             for (change, event, at, len) in steps {
                 apply(&change, &mut seen);
-                image.change(change);
-                if event == 0 {
-                    for change in image.unsynced() {
-                        apply(change, &mut disk);
+                image.change(pending(change, len % 3 == 0));
+                match event {
+                    0 => {
+                        settle(&mut image, &mut disk, |_| true);
+                        prop_assert_eq!(&disk, &seen);
                     }
-                    image.synced();
+                    1 => settle(&mut image, &mut disk, Pending::is_size),
+                    2 => settle(&mut image, &mut disk, |one| one.direct),
+                    3 => {
+                        image.split(at);
+                        settle(&mut image, &mut disk, |one| one.change.written().is_some_and(|it| it.start >= at));
+                    }
+                    _ => {}
                 }
                 prop_assert_eq!(image.size(), seen.len() as u64);
                 prop_assert_eq!(&read_all(&image, &disk), &seen);
@@ -306,20 +447,19 @@ mod tests {
             let mut disk = vec![7; 50];
             let mut seen = disk.clone();
             let mut image = Image::new(50);
-            for change in lost {
+            let write = Change::Write { at: 3, data: [1].into() };
+            for change in lost.into_iter().chain([write]) {
                 apply(&change, &mut seen);
-                image.change(change);
+                image.change(pending(change, false));
             }
             image.forget();
             for change in &later {
                 apply(change, &mut seen);
-                image.change(change.clone());
+                image.change(pending(change.clone(), false));
             }
-            prop_assert_eq!(image.unsynced(), &later[..]);
-            for change in &later {
-                apply(change, &mut disk);
-            }
-            image.synced();
+            let writes = image.unsynced().iter().filter(|one| !one.is_size());
+            prop_assert!(writes.map(|one| &one.change).eq(later.iter().filter(|it| it.written().is_some())));
+            settle(&mut image, &mut disk, |_| true);
             prop_assert!(!image.is_clean());
             prop_assert_eq!(image.size(), seen.len() as u64);
             // The file on the disk may be shorter than the image. Return zeros beyond the file's end, as the filesystem does.

@@ -1,29 +1,15 @@
 //! `schism node fuse`: a filesystem that is mounted over a directory of the system under test, and can fail like a real disk. It
 //! can lose unsynced data when the power fails, return errors, be full, or be slow. It combines the functions of LazyFS (Ramos et
-//! al., VLDB 2024) and CharybdeFS.
+//! al., VLDB 2024) and CharybdeFS. `docs/guides/disk.md` has the model as users know it, and the module `state` its rules.
 //!
-//! The simulated disk has these properties:
-//!
-//! - **Contents and sizes of files** are durable after a successful fsync(2) or fdatasync(2) of that file, or after a write with
-//!   O_SYNC or O_DSYNC. Until then, the changes are *unsynced*: they exist only in the filesystem's own memory. The command `lose`
-//!   discards unsynced data, as a power failure would. With `lose --survive`, some of the unsynced data reaches the disk. Unsynced
-//!   data is also lost if the filesystem's process dies, for example when its node loses power.
-//! - Changes to **names, modes, owners and times** become durable immediately, in the order in which they are made. Creating,
-//!   renaming or removing a file needs no sync of its directory. So if a new file is written and renamed without a sync, it exists
-//!   after a power failure, but is empty. After the command `journal`, `lose --names` also takes back the changes to names
-//!   that no sync has made durable (module `names`).
-//! - sync_file_range(2) promises no durability and does nothing here. sync(2) and syncfs(2) also do nothing, because Linux does
-//!   not pass them on to FUSE filesystems.
-//! - Processes can change a file through a shared memory mapping. The filesystem gets these changes only when the process syncs
-//!   the mapping, unmaps it, or ends.
-//! - The option `--most` limits the number of unsynced bytes. When the limit is exceeded, the filesystem writes all unsynced data
-//!   to the disk, as a kernel would.
-//! - There are no extended attributes.
+//! Unsynced writes exist only in the memory of the filesystem's process, so they are also lost if that dies. Names and sizes go to the
+//! disk at once; after the command `journal`, `lose --names` takes back those that no sync has made durable.
 //!
 //! The filesystem stores its files in the directory that it is mounted over. So no file is moved, and after unmounting, everything
-//! is in its old place.
+//! is in its old place. With `mount --real`, ext4 or XFS in an image decides what a power failure takes.
 
 mod control;
+mod daemon;
 mod file;
 mod filesystem;
 mod glob;
@@ -31,19 +17,27 @@ mod image;
 mod mount;
 mod names;
 mod nodes;
+mod outage;
+mod past;
+mod power;
 mod probe;
+mod real;
+mod remains;
 mod rules;
 mod state;
 mod survival;
+mod taken;
 pub(crate) mod traps;
 
-use std::{ffi::OsString, path::PathBuf, process::ExitCode};
+use std::{ffi::OsString, path::PathBuf, process::ExitCode, time::Duration};
 
 use clap::{Parser, Subcommand};
 use control::{Answer, Request};
 use glob::Glob;
-use mount::{Error, Place};
+use mount::{Error, Place, io_error};
+use outage::Outage;
 use rules::{FailedSync, Failure, Op, Rule};
+use state::Terms;
 use survival::Survive;
 
 /// Control a filesystem with disk faults.
@@ -54,6 +48,26 @@ struct Args {
     deed: Deed,
 }
 
+/// The options of a mount.
+#[derive(Debug, clap::Args)]
+struct Options {
+    /// The largest number of unsynced bytes to hold.
+    #[arg(long, default_value_t = 512 << 20)]
+    most: u64,
+    /// The age in milliseconds at which a write reaches the disk without a sync. Linux takes up to 35 s by default.
+    #[arg(long, default_value_t = 35_000)]
+    age: u64,
+    /// Keep the files on a real filesystem in an image, whose power can be cut.
+    #[arg(long, value_enum)]
+    real: Option<real::Kind>,
+    /// Mount only the real filesystem. There are then no moments and no errors.
+    #[arg(long, requires = "real")]
+    bare: bool,
+    /// After each `lose --mark`, copy up to so many bytes of the directory for the command `remains`.
+    #[arg(long, default_value_t)]
+    keep: u64,
+}
+
 #[derive(Debug, Subcommand)]
 enum Deed {
     /// Check whether this machine can mount the filesystem.
@@ -62,9 +76,8 @@ enum Deed {
     Mount {
         /// The directory.
         dir: PathBuf,
-        /// The largest number of unsynced bytes to hold.
-        #[arg(long, default_value_t = 512 << 20)]
-        most: u64,
+        #[command(flatten)]
+        options: Options,
         /// A name for the owner of the mount. The command `mounted` succeeds only if it is given the same name.
         #[arg(long, default_value = "")]
         owner: String,
@@ -82,9 +95,8 @@ enum Deed {
     Serve {
         /// The directory.
         dir: PathBuf,
-        /// The largest number of unsynced bytes to hold.
-        #[arg(long)]
-        most: u64,
+        #[command(flatten)]
+        options: Options,
     },
     /// Lose all unsynced data, as in a power failure.
     Lose {
@@ -96,9 +108,27 @@ enum Deed {
         /// The seed of the random choice.
         #[arg(long, default_value_t)]
         seed: u64,
-        /// Also lose the changes to names that no sync has made durable. This needs the command `journal`.
+        /// Also lose the changes to names and sizes that no sync has made durable, except the first N. This needs the command `journal`.
+        #[arg(long, value_name = "N", num_args = 0..=1, default_missing_value = "0", require_equals = true)]
+        names: Option<usize>,
+        /// Check the effect with test files, and note it under this name. Print what was lost in words, each line after this prefix.
+        #[arg(long, num_args = 2, value_names = ["NAME", "PREFIX"])]
+        mark: Vec<String>,
+    },
+    /// Print the number of directories in which the test files have shown the power failure with this name.
+    Lost {
+        /// The name, as given to `lose`.
+        mark: String,
+        /// The directories.
+        dirs: Vec<PathBuf>,
+    },
+    /// Print the path of a tar archive of the directory: as the last power failure left it, if a copy was kept, or else as it is.
+    Remains {
+        /// The directory.
+        dir: PathBuf,
+        /// The largest number of bytes to copy.
         #[arg(long)]
-        names: bool,
+        most: u64,
     },
     /// From now on, remember which changes to names have not been synced.
     Journal {
@@ -217,27 +247,67 @@ fn run(deed: Deed) -> Result<Option<String>, Error> {
     };
     match deed {
         Deed::Check => mount::check().map(|()| Some("yes".to_owned())),
-        Deed::Mount { dir, most, owner } => mount::mount(&dir, most, &owner).map(|()| None),
+        Deed::Mount {
+            dir,
+            options,
+            owner,
+        } => mount::mount(&dir, &options, &owner).map(|()| None),
         Deed::Mounted { dir, owner } => match mount::mounted(&dir, &owner)? {
             true => Ok(None),
             false => Err(Error::NotMounted(dir)),
         },
-        Deed::Serve { dir, most } => mount::serve(&dir, most).map(|()| None),
+        Deed::Serve { dir, options } => {
+            let place = Place::of(&dir)?;
+            let terms = Terms {
+                most: options.most,
+                age: Duration::from_millis(options.age),
+                is_real: place.real().is_some(),
+            };
+            let what = format!("the filesystem over {}", dir.display());
+            daemon::serve(place, terms)
+                .map_err(io_error(what))
+                .map(|()| None)
+        }
         Deed::Lose {
             dir,
             survive,
             seed,
             names,
-        } => ask(
-            dir,
-            Request::Lose {
-                survive,
-                seed,
-                names,
-            },
-        ),
+            mark,
+        } => {
+            let (place, outage) = (
+                Place::of(&dir)?,
+                Outage {
+                    survive,
+                    seed,
+                    names,
+                },
+            );
+            let [mark, prefix] = &mark[..] else {
+                return Ok(Some(json(&power::cut(&place, outage)?)));
+            };
+            let taken = power::cut_and_check(&place, outage, mark)?.taken;
+            Ok(Some(String::from_iter(
+                taken.iter().map(|line| format!("{prefix}{line}\n")),
+            )))
+        }
+        Deed::Lost { mark, dirs } => {
+            let shown = |dir: &&PathBuf| Place::of(dir).is_ok_and(|it| it.receipt(&mark).exists());
+            Ok(Some(dirs.iter().filter(shown).count().to_string()))
+        }
+        Deed::Remains { dir, most } => {
+            let archive = power::remains(&Place::of(&dir)?, most)?;
+            Ok(Some(archive.display().to_string()))
+        }
+        Deed::Journal { dir } if Place::of(&dir)?.bare().is_some() => Ok(None),
         Deed::Journal { dir } => ask(dir, Request::Journal),
-        Deed::WriteBack { dir } => ask(dir, Request::WriteBack),
+        Deed::WriteBack { dir } => match Place::of(&dir)?.bare() {
+            Some(real) => real
+                .write_back()
+                .map_err(io_error("syncing"))
+                .map(|()| None),
+            None => ask(dir, Request::WriteBack),
+        },
         Deed::Fail {
             dir,
             name,

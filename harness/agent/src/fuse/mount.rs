@@ -1,37 +1,31 @@
-//! Mounts and unmounts a FUSE filesystem that simulates disk faults. The filesystem is mounted over a directory and
-//! shows the files in that directory. The directory's path identifies the mount. Each mount has its own daemon. Unmounting works
-//! even if the daemon is dead, and leaves nothing behind.
+//! Mounts and unmounts the filesystems over a directory: the FUSE filesystem that simulates disk faults, a real one in an image, or the
+//! first on top of the second. The directory's path identifies the mount. Each FUSE mount has its own daemon. Unmounting works even if the
+//! daemon is dead, and leaves nothing behind.
 
 use std::{
-    fs::File,
+    fs::{DirBuilder, File},
     io,
-    os::unix::{ffi::OsStrExt, net::UnixListener, process::CommandExt},
+    os::unix::{ffi::OsStrExt, fs::DirBuilderExt, process::CommandExt},
     path::{Path, PathBuf},
     process::{Command, Stdio},
-    sync::Arc,
     time::{Duration, Instant},
 };
 
-use fuser::{Config, MountOption, Session, SessionACL};
-use rustix::{
-    fs::{Mode, OFlags},
-    mount::{UnmountFlags, unmount},
-    process::{Resource, Rlimit, getrlimit, setrlimit, setsid, umask},
-};
+use rustix::mount::{UnmountFlags, unmount};
 
 use super::{
+    Options,
     control::{self, Answer, Request},
-    filesystem::Fuse,
-    state::State,
+    real::{self, Real},
 };
 
 const HOME: &str = "/run/schism";
-/// The name of the filesystem in the list of mounts.
-const SOURCE: &str = "schism-fuse";
+/// The folder for what is too large for memory: images, and copies of data directories.
+const STORE: &str = "/var/lib/schism-disks";
+/// The name of the FUSE filesystem in the list of mounts.
+pub(super) const SOURCE: &str = "schism-fuse";
 /// The longest time to wait for a new mount to answer requests.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The number of threads that answer requests. It limits how many requests a fault can delay at the same time.
-const THREADS: usize = 16;
 
 /// An error in mounting, controlling or unmounting the filesystem.
 #[derive(Debug, thiserror::Error)]
@@ -48,7 +42,7 @@ pub(super) enum Error {
     Refused(String),
 }
 
-fn io_error(what: impl Into<String>) -> impl FnOnce(io::Error) -> Error {
+pub(super) fn io_error(what: impl Into<String>) -> impl FnOnce(io::Error) -> Error {
     let what = what.into();
     move |why| Error::Io { what, why }
 }
@@ -85,7 +79,7 @@ impl Place {
         Ok(Self { dir, home })
     }
 
-    fn socket(&self) -> PathBuf {
+    pub(super) fn socket(&self) -> PathBuf {
         self.home.join("socket")
     }
     fn log(&self) -> PathBuf {
@@ -93,6 +87,33 @@ impl Place {
     }
     fn owner(&self) -> PathBuf {
         self.home.join("owner")
+    }
+
+    /// Returns the file that says that a power failure with this name has had its effect.
+    pub(super) fn receipt(&self, mark: &str) -> PathBuf {
+        self.home.join(format!("lost-{mark}"))
+    }
+    /// Returns the file that says how many bytes of the directory are copied after each power failure.
+    pub(super) fn keeps(&self) -> PathBuf {
+        self.home.join("keeps")
+    }
+    fn store(&self) -> PathBuf {
+        Path::new(STORE).join(self.home.file_name().unwrap_or_default())
+    }
+    /// Creates the folder for large files, which only root can read.
+    pub(super) fn made_store(&self) -> Result<PathBuf, Error> {
+        let store = self.store();
+        let made = DirBuilder::new().recursive(true).mode(0o700).create(&store);
+        made.map_err(io_error(store.display().to_string()))?;
+        Ok(store)
+    }
+    /// Returns the real filesystem over the directory, if there is one.
+    pub(super) fn real(&self) -> Option<Real> {
+        Real::find(&self.store(), &self.dir)
+    }
+    /// Returns that filesystem if the FUSE filesystem is not on top of it.
+    pub(super) fn bare(&self) -> Option<Real> {
+        self.real().filter(|_| !self.socket().exists())
     }
 
     /// Sends a request to the daemon and returns its answer.
@@ -110,7 +131,7 @@ impl Place {
         }
     }
 
-    /// Returns the number of our mounts over the directory: normally zero or one.
+    /// Returns the number of our mounts over the directory: at most one of each sort.
     fn mounts(&self) -> Result<usize, Error> {
         let all =
             std::fs::read("/proc/self/mountinfo").map_err(io_error("/proc/self/mountinfo"))?;
@@ -121,7 +142,9 @@ impl Place {
                 .is_some_and(|p| unescape(p) == self.dir.as_os_str().as_bytes());
             // The fields after the separator are type, source and options (proc_pid_mountinfo(5)).
             let source = words.skip_while(|w| *w != b"-").nth(2);
-            here && source == Some(SOURCE.as_bytes())
+            here && source.is_some_and(|it| {
+                it == SOURCE.as_bytes() || it.starts_with(real::SOURCE.as_bytes())
+            })
         };
         Ok(all.split(|b| *b == b'\n').filter(ours).count())
     }
@@ -139,27 +162,39 @@ pub(super) fn check() -> Result<(), Error> {
 }
 
 /// Mounts the filesystem over a directory, unless it is already mounted. Returns when the filesystem answers requests. `owner`
-/// names the owner of the mount, usually a run. [`mounted`] can later check this name. `most` is the largest number of unsynced
-/// bytes that the filesystem holds.
-pub(super) fn mount(dir: &Path, most: u64, owner: &str) -> Result<(), Error> {
+/// names the owner of the mount, usually a run. [`mounted`] can later check this name.
+pub(super) fn mount(dir: &Path, options: &Options, owner: &str) -> Result<(), Error> {
     check()?;
     let place = Place::of(dir)?;
-    if place.mounts()? > 0 {
-        if place.ask(&Request::Stats).is_ok() {
-            return Ok(());
-        }
-        unmount_at(&place)?;
+    let is_alive = || place.bare().is_some() || place.ask(&Request::Stats).is_ok();
+    if place.mounts()? > 0 && is_alive() {
+        return Ok(());
     }
-    std::fs::create_dir_all(&place.dir).map_err(io_error(format!("{}", place.dir.display())))?;
-    std::fs::create_dir_all(&place.home).map_err(io_error(format!("{}", place.home.display())))?;
-    let _ = std::fs::remove_file(place.socket());
-    std::fs::write(place.owner(), owner)
-        .map_err(io_error(format!("{}", place.owner().display())))?;
+    unmount_at(&place)?;
+    for made in [&place.dir, &place.home] {
+        std::fs::create_dir_all(made).map_err(io_error(made.display().to_string()))?;
+    }
+    for (file, text) in [
+        (place.owner(), owner.to_owned()),
+        (place.keeps(), options.keep.to_string()),
+    ] {
+        std::fs::write(&file, text).map_err(io_error(file.display().to_string()))?;
+    }
+    if let Some(kind) = options.real
+        && let Err(why) = Real::make(kind, &place.made_store()?, &place.dir)
+    {
+        unmount_at(&place)?;
+        return Err(Error::Refused(why.to_string()));
+    }
+    if options.bare {
+        return Ok(());
+    }
     let log = File::create(place.log()).map_err(io_error(format!("{}", place.log().display())))?;
     let program =
         std::env::current_exe().map_err(io_error("cannot find the path of this program"))?;
     let mut daemon = Command::new(program)
-        .args(["node", "fuse", "serve", "--most", &most.to_string()])
+        .args(["node", "fuse", "serve", "--most", &options.most.to_string()])
+        .args(["--age", &options.age.to_string()])
         .arg(&place.dir)
         .stdin(Stdio::null())
         .stdout(Stdio::null())
@@ -195,50 +230,8 @@ pub(super) fn mounted(dir: &Path, owner: &str) -> Result<bool, Error> {
     Ok(theirs && place.mounts()? > 0)
 }
 
-/// Runs the filesystem over a directory until it is unmounted and no process uses it.
-pub(super) fn serve(dir: &Path, most: u64) -> Result<(), Error> {
-    let place = Place::of(dir)?;
-    let named = |what: &Path| io_error(format!("{}", what.display()));
-    // Start a new session, in case somebody ran this command by hand. If [`mount`] started the daemon, `setsid` always fails,
-    // because the daemon leads a process group. The daemon then stays in its parent's session, and that is harmless.
-    let _ = setsid();
-    umask(Mode::empty());
-    let files = getrlimit(Resource::Nofile).maximum;
-    let _ = setrlimit(
-        Resource::Nofile,
-        Rlimit {
-            current: files,
-            maximum: files,
-        },
-    );
-
-    let flags = OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC;
-    let top = rustix::fs::open(&place.dir, flags, Mode::empty())
-        .map_err(io::Error::from)
-        .map_err(named(&place.dir))?;
-    let state = Arc::new(State::new(top, most).map_err(named(&place.dir))?);
-    let mut config = Config::default();
-    config.mount_options = vec![
-        MountOption::FSName(SOURCE.into()),
-        MountOption::DefaultPermissions,
-        MountOption::NoAtime,
-    ];
-    config.acl = SessionACL::All;
-    config.n_threads = Some(THREADS);
-    let listener = UnixListener::bind(place.socket()).map_err(named(&place.socket()))?;
-    let session = Session::new(Fuse::new(state.clone()), &place.dir, &config)
-        .map_err(io_error(format!("mounting over {}", place.dir.display())))?;
-    let kernel = session.notifier();
-    // The thread is detached: it ends with the process.
-    std::thread::spawn(move || control::serve(&listener, &state, &kernel));
-    session.run().map_err(io_error(format!(
-        "the filesystem over {}",
-        place.dir.display()
-    )))
-}
-
 /// Unmounts the filesystem over a directory. If its daemon is alive, unsynced data is first written to the disk, as in an
-/// orderly shutdown. Processes can continue to use the files that they have already opened.
+/// orderly shutdown. Processes can continue to use the files that they have already opened. An image is deleted with its data.
 pub(super) fn unmount_dir(dir: &Path) -> Result<(), Error> {
     unmount_at(&Place::of(dir)?)
 }
@@ -254,14 +247,15 @@ fn unmount_at(place: &Place) -> Result<(), Error> {
             .map_err(io::Error::from)
             .map_err(io_error(format!("unmounting {}", place.dir.display())))?;
     }
-    match std::fs::remove_dir_all(&place.home) {
-        Err(e) if e.kind() != io::ErrorKind::NotFound => {
-            return Err(io_error(format!("{}", place.home.display()))(e));
+    for (own, shared) in [(place.home.clone(), HOME), (place.store(), STORE)] {
+        match std::fs::remove_dir_all(&own) {
+            Err(e) if e.kind() != io::ErrorKind::NotFound => {
+                return Err(io_error(own.display().to_string())(e));
+            }
+            // This fails, harmlessly, if other mounts still have files there.
+            _ => drop(std::fs::remove_dir(shared)),
         }
-        _ => {}
     }
-    // Removing `HOME` fails, harmlessly, if other mounts still have files in it.
-    let _ = std::fs::remove_dir(HOME);
     Ok(())
 }
 

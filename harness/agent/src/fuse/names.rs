@@ -1,9 +1,7 @@
 //! Remembers the changes to names that no sync has made durable, so that a power failure can take them back.
 //!
-//! The model is a filesystem with one journal, which it commits only as far as a sync requires. Changes to names become durable
-//! in the order in which they were made. A sync of a directory commits the journal up to the last change in that directory. A sync
-//! of a file commits it up to the last change of that file's own name, so a new file that was synced is never lost, as on ext4,
-//! XFS and btrfs. POSIX promises less. Changes that are older than [`COMMIT`] are durable, too.
+//! They are entries in the filesystem's one journal, and become durable in the order in which they were made. The module `state` says
+//! how far a sync commits the journal. Changes that are older than [`COMMIT`] are durable, too.
 
 use std::{
     collections::VecDeque,
@@ -24,10 +22,11 @@ use rustix::{
 use super::{
     nodes::{Node, Nodes, by_descriptor},
     probe::is_ours,
+    taken::{Deed, Undone},
 };
 
 /// The time after which the journal is committed without a sync. It is the default of XFS and btrfs.
-const COMMIT: Duration = Duration::from_secs(30);
+pub(super) const COMMIT: Duration = Duration::from_secs(30);
 
 /// A name in a directory.
 pub(super) type Name<'a> = (&'a Node, &'a OsStr);
@@ -36,6 +35,8 @@ pub(super) type Name<'a> = (&'a Node, &'a OsStr);
 #[derive(Clone, Copy)]
 pub(super) enum Naming<'a> {
     Make(Name<'a>),
+    /// A further name for a file.
+    Link(Name<'a>),
     Remove(Name<'a>),
     Rename(Name<'a>, Name<'a>, RenameFlags),
 }
@@ -46,8 +47,10 @@ pub(super) struct Names(Mutex<Option<VecDeque<Entry>>>);
 
 struct Entry {
     at: Instant,
-    /// The files and directories on the disk whose sync commits this entry.
+    /// The directories on the disk whose sync commits this entry, and the file if it is new.
     inodes: Vec<u64>,
+    /// The files that got a name. Only their fsync(2) commits this entry, and not their fdatasync(2).
+    named: Vec<u64>,
     /// The names that the kernel must forget if the change is taken back.
     cached: Vec<(u64, OsString)>,
     undo: Undo,
@@ -88,7 +91,7 @@ impl Names {
         work: impl FnOnce() -> rustix::io::Result<()>,
     ) -> io::Result<()> {
         let names = match naming {
-            Naming::Make(name) | Naming::Remove(name) => vec![name],
+            Naming::Make(name) | Naming::Link(name) | Naming::Remove(name) => vec![name],
             Naming::Rename(from, to, _) => vec![from, to],
         };
         let path = |(dir, name): Name<'_>| nodes.relative(dir).join(name);
@@ -107,7 +110,7 @@ impl Names {
             )
         };
         let undo = match naming {
-            Naming::Make(name) => Undo::Remove(path(name)),
+            Naming::Make(name) | Naming::Link(name) => Undo::Remove(path(name)),
             Naming::Remove(name) => Undo::Restore(path(name), open(name)?),
             Naming::Rename(from, to, flags) if flags.contains(RenameFlags::EXCHANGE) => {
                 Undo::Exchange(path(from), path(to))
@@ -119,15 +122,18 @@ impl Names {
             },
         };
         work()?;
-        let stats = names.iter().flat_map(|(dir, name)| {
-            [
-                fs::fstat(dir.at()),
-                fs::statat(dir.at(), *name, AtFlags::SYMLINK_NOFOLLOW),
-            ]
-        });
+        let files = names
+            .iter()
+            .flat_map(|(dir, name)| fs::statat(dir.at(), *name, AtFlags::SYMLINK_NOFOLLOW));
+        let mut named = Vec::from_iter(files.map(|stat| stat.st_ino));
+        let mut inodes = Vec::from_iter(names.iter().map(|(dir, _)| dir.inode()));
+        if matches!(naming, Naming::Make(_)) {
+            inodes.append(&mut named);
+        }
         journal.push_back(Entry {
             at: Instant::now(),
-            inodes: stats.flatten().map(|stat| stat.st_ino).collect(),
+            inodes,
+            named,
             cached: names
                 .iter()
                 .map(|(dir, name)| (dir.id, (*name).to_owned()))
@@ -137,34 +143,66 @@ impl Names {
         Ok(())
     }
 
-    /// Commits the journal as far as a sync of this file or directory requires.
-    pub(super) fn synced(&self, node: &Node) {
-        if let Some(journal) = self.lock().as_mut()
-            && let Some(last) = journal
-                .iter()
-                .rposition(|entry| entry.inodes.contains(&node.inode()))
-        {
-            journal.drain(..=last);
+    /// Returns whether the journal is kept.
+    pub(super) fn is_kept(&self) -> bool {
+        self.lock().is_some()
+    }
+
+    /// Returns the time of the last entry that a sync of this file or directory must commit.
+    pub(super) fn last_of(&self, node: &Node, data_only: bool) -> Option<Instant> {
+        let is_needed = |entry: &&Entry| {
+            entry.inodes.contains(&node.inode())
+                || !data_only && entry.named.contains(&node.inode())
+        };
+        Some(self.lock().as_ref()?.iter().rfind(is_needed)?.at)
+    }
+
+    /// Returns the times of all entries.
+    pub(super) fn times(&self) -> Vec<Instant> {
+        let journal = self.lock();
+        journal.iter().flatten().map(|entry| entry.at).collect()
+    }
+
+    /// Makes the changes up to this time durable.
+    pub(super) fn commit(&self, until: Instant) {
+        if let Some(journal) = self.lock().as_mut() {
+            journal.drain(..journal.partition_point(|entry| entry.at <= until));
         }
     }
 
-    /// Simulates a power failure. The changes in the journal are taken back if `lose` is true, and are durable otherwise. Returns
-    /// the number of lost changes.
-    pub(super) fn power_fails(&self, lose: bool, top: &Node, kernel: &Notifier) -> io::Result<u64> {
-        let journal = self.lock().as_mut().map(std::mem::take);
-        let journal = match (lose, journal) {
-            (false, _) => return Ok(0),
-            (true, Some(journal)) => journal,
-            (true, None) => return Err(io::Error::other("this mount keeps no journal of names")),
+    /// Takes back all changes that are not durable, and returns them, the oldest first.
+    pub(super) fn take_back(&self, top: &Node, kernel: &Notifier) -> io::Result<Vec<Undone>> {
+        let journal = self.lock().as_mut().map(std::mem::take).unwrap_or_default();
+        let size = |path: &Path| {
+            let stat = fs::statat(top.at(), path, AtFlags::SYMLINK_NOFOLLOW).ok()?;
+            let is_file = FileType::from_raw_mode(stat.st_mode) == FileType::RegularFile;
+            is_file.then_some(stat.st_size as u64)
         };
-        for entry in journal.iter().rev() {
-            entry.undo.run(top.at())?;
+        let mut undone = Vec::new();
+        for Entry { at, undo, .. } in journal.iter().rev() {
+            let (path, deed) = match undo {
+                Undo::Remove(path) => (path, Deed::Creation),
+                Undo::Restore(path, _) => (path, Deed::Removal),
+                Undo::Rename { from, to, .. } | Undo::Exchange(from, to) => {
+                    (to, Deed::Rename(from.clone()))
+                }
+            };
+            let before = size(path);
+            undo.run(top.at())?;
+            let (size, age) = (before.or_else(|| size(path)), at.elapsed());
+            undone.push(Undone {
+                path: path.clone(),
+                deed,
+                size,
+                age,
+            });
         }
         for (dir, name) in journal.iter().flat_map(|entry| &entry.cached) {
             // This fails if the kernel does not know the name, and then there is nothing to forget.
             let _ = kernel.inval_entry(INodeNo(*dir), name);
         }
-        Ok(journal.len() as u64)
+        undone.reverse();
+        Ok(undone)
     }
 }
 

@@ -19,7 +19,7 @@ use rustix::{
     io::Errno,
 };
 
-use super::file::Content;
+use super::{file::Content, past::Past, probe::is_ours};
 
 /// The inode number of the root directory.
 const TOP: u64 = 1;
@@ -35,6 +35,9 @@ pub(super) struct Node {
     at: OwnedFd,
     /// The file's content as processes see it, including unsynced changes. Present only if the file is open or has such changes.
     content: Mutex<Option<Content>>,
+    past: Mutex<Past>,
+    /// Whether this is a test file of schism's, whose syncs must not make anything else durable.
+    pub(super) is_ours: bool,
 }
 
 /// All files that the kernel knows.
@@ -61,6 +64,10 @@ impl Node {
     /// Locks and returns the content. The content is `None` if the file is not open and has no unsynced changes.
     pub(super) fn content(&self) -> MutexGuard<'_, Option<Content>> {
         self.content.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+    /// Locks and returns what has happened to the file. Who needs the content too locks that first.
+    pub(super) fn past(&self) -> MutexGuard<'_, Past> {
+        self.past.lock().unwrap_or_else(PoisonError::into_inner)
     }
     /// Returns the file's attributes. The size and the times reflect unsynced changes too.
     pub(super) fn attributes(&self) -> io::Result<FileAttr> {
@@ -89,6 +96,8 @@ impl Nodes {
             key: key(&stat),
             at: top,
             content: Mutex::new(None),
+            past: Mutex::default(),
+            is_ours: false,
         });
         let ids = HashMap::from([(node.key, TOP)]);
         let nodes = HashMap::from([(TOP, (node, 1))]);
@@ -113,6 +122,13 @@ impl Nodes {
         Ok(node.clone())
     }
 
+    /// Returns the file with this name in a directory, if the kernel knows it.
+    pub(super) fn known(&self, parent: &Node, name: &OsStr) -> Option<Arc<Node>> {
+        let stat = fs::statat(parent.at(), name, AtFlags::SYMLINK_NOFOLLOW).ok()?;
+        let table = self.table();
+        Some(table.nodes.get(table.ids.get(&key(&stat))?)?.0.clone())
+    }
+
     /// Returns all files.
     pub(super) fn all(&self) -> Vec<Arc<Node>> {
         self.table()
@@ -126,7 +142,8 @@ impl Nodes {
     pub(super) fn find(&self, parent: &Node, name: &OsStr) -> io::Result<Arc<Node>> {
         let flags = OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC;
         let at = fs::openat(parent.at(), name, flags, Mode::empty())?;
-        let key = key(&fs::fstat(&at)?);
+        let stat = fs::fstat(&at)?;
+        let key = key(&stat);
         let mut table = self.table();
         if let Some(id) = table.ids.get(&key).copied() {
             let (node, lookups) = table
@@ -148,6 +165,8 @@ impl Nodes {
             key,
             at,
             content,
+            past: Mutex::new(Past::of_size(stat.st_size as u64)),
+            is_ours: parent.id == TOP && is_ours(name.as_ref()),
         });
         table.ids.insert(key, id);
         table.nodes.insert(id, (node.clone(), 1));
@@ -156,25 +175,24 @@ impl Nodes {
 
     /// Records that the kernel has dropped `times` references to a file. If no reference is left, removes the file from the
     /// table, unless the file has unsynced changes. A deleted file is removed even if it has unsynced changes, since nobody can
-    /// see them any more. Returns the number of unsynced bytes that were freed.
-    pub(super) fn forget(&self, id: INodeNo, times: u64) -> u64 {
+    /// see them any more.
+    pub(super) fn forget(&self, id: INodeNo, times: u64) {
         let mut table = self.table();
         let Some((node, lookups)) = table.nodes.get_mut(&id.0) else {
-            return 0;
+            return;
         };
         *lookups = lookups.saturating_sub(times);
         if *lookups > 0 || id.0 == TOP {
-            return 0;
+            return;
         }
         let node = node.clone();
         let content = node.content();
         let removed = fs::fstat(&node.at).is_ok_and(|s| s.st_nlink == 0);
         if !removed && content.as_ref().is_some_and(|c| !c.is_clean()) {
-            return 0;
+            return;
         }
         table.ids.remove(&node.key);
         table.nodes.remove(&id.0);
-        content.as_ref().map_or(0, Content::held)
     }
 
     /// Removes files from the table if the kernel has already forgotten them and their changes have since reached the disk.

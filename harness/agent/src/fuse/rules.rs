@@ -38,7 +38,7 @@ pub(super) enum Op {
 pub(super) enum Failure {
     /// The disk does not work.
     Eio,
-    /// The disk is full.
+    /// The disk is full. Only the operations that need space fail.
     Enospc,
     /// The disk has become read-only.
     Erofs,
@@ -64,6 +64,9 @@ pub(super) enum FailedSync {
     Forget,
     /// The changes stay unsynced, and the next sync tries again.
     Keep,
+    /// As with `forget`, but the changes are visible only while the file is open. Linux may drop such pages at any time, so a
+    /// program that ends at the error finds the truth when it starts again.
+    Evict,
 }
 
 /// A rule that delays matching file operations or makes them fail.
@@ -146,20 +149,31 @@ impl Rules {
     /// Applies the rules to an operation: waits if a rule delays it, and fails if a rule makes it fail. Calls `path` only if
     /// there are rules.
     pub(super) fn strike(&self, op: Op, path: impl FnOnce() -> String) -> Result<(), Blow> {
+        self.strike_if(op, true, path)
+    }
+
+    /// Works like [`Rules::strike`], for an operation that may need no space on the disk.
+    pub(super) fn strike_if(
+        &self,
+        op: Op,
+        needs_space: bool,
+        path: impl FnOnce() -> String,
+    ) -> Result<(), Blow> {
         if self.count.load(Ordering::Relaxed) == 0 {
             return Ok(());
         }
-        let (delay, blow) = self.decide(op, &path());
+        let (delay, blow) = self.decide(op, needs_space, &path());
         if !delay.is_zero() {
             std::thread::sleep(delay);
         }
         blow.map_or(Ok(()), Err)
     }
 
-    fn decide(&self, op: Op, path: &str) -> (Duration, Option<Blow>) {
+    fn decide(&self, op: Op, needs_space: bool, path: &str) -> (Duration, Option<Blow>) {
         let (mut delay, mut blow) = (Duration::ZERO, None);
         for (rule, rng) in lock(&self.all).iter_mut() {
             let about = rule.on.contains(&op)
+                && (needs_space || rule.error != Some(Failure::Enospc))
                 && (rule.paths.is_empty() || rule.paths.iter().any(|g| g.matches(path)));
             if !about || !rng.random_bool(rule.probability.clamp(0.0, 1.0)) {
                 continue;
@@ -218,6 +232,22 @@ mod tests {
         rules.clear(None);
         assert_eq!(strikes(&rules, Op::Sync, "c"), 0);
         assert_eq!(rules.struck()["f1"], 1000);
+    }
+
+    #[test]
+    fn only_a_full_disk_spares_what_needs_no_space() {
+        for (error, fails) in [(Failure::Enospc, false), (Failure::Eio, true)] {
+            let rules = Rules::default();
+            rules.add(Rule {
+                error: Some(error),
+                ..rule("f", Op::Write, &[], 1.0)
+            });
+            assert!(rules.strike_if(Op::Write, true, String::new).is_err());
+            assert_eq!(
+                rules.strike_if(Op::Write, false, String::new).is_err(),
+                fails
+            );
+        }
     }
 
     #[test]

@@ -1,50 +1,73 @@
-//! The state of the FUSE filesystem that injects disk faults, and the operations on this state. The module `filesystem` uses
-//! these operations to serve system calls, and the module `control` uses them to serve requests from schism.
+//! The state of the FUSE filesystem that injects disk faults, and the rules by which changes become durable. The module `filesystem`
+//! uses it to serve system calls, and the module `control` to serve requests from schism.
+//!
+//! The rules are those that ext4 and XFS have in common, and `tests/fuse/kernel.rs` compares them with both. One journal has the changes
+//! to names and sizes, and the first write to each block. A sync writes its file's data, commits the journal up to the file's last
+//! entry, and flushes the disk's cache, in which the direct writes of all files wait.
 
 use std::{
+    collections::BTreeMap,
+    fs::File,
     io,
-    sync::atomic::{AtomicBool, AtomicU64, Ordering},
+    ops::Range,
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+        mpsc::Sender,
+    },
+    time::{Duration, Instant},
 };
 
 use fuser::{INodeNo, Notifier};
-use rand::SeedableRng;
-use rand_pcg::Pcg64;
-use rustix::fd::OwnedFd;
+use rustix::{fd::OwnedFd, fs::FallocateFlags};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    file::Content,
-    image::Change,
-    names::Names,
+    file::{self, Content, PAGE},
+    image::{Change, Pending},
+    names::{COMMIT, Names},
     nodes::{Node, Nodes},
-    rules::{FailedSync, Op, Rules},
-    survival::Survive,
+    rules::{Blow, FailedSync, Op, Rules},
     traps::Traps,
 };
+
+/// What a mount is told when it is made.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Terms {
+    /// The largest number of unsynced bytes to hold in memory. When there are more, all of them are written to the disk, as an
+    /// operating system does when memory is scarce.
+    pub(super) most: u64,
+    /// The age at which a write reaches the disk without a sync.
+    pub(super) age: Duration,
+    /// Whether the filesystem below is one whose power can be cut. Each change is then passed on at once.
+    pub(super) is_real: bool,
+}
 
 /// The state of the filesystem.
 pub(super) struct State {
     pub(super) nodes: Nodes,
-    pub(super) rules: Rules,
-    pub(super) traps: Traps,
+    pub(super) rules: Arc<Rules>,
+    pub(super) traps: Arc<Traps>,
     pub(super) names: Names,
+    terms: Terms,
+    /// The files with changes of their size or direct writes, which the sync of another file can make durable.
+    waiting: Mutex<BTreeMap<u64, Arc<Node>>>,
+    /// Gets the files whose pages the kernel should drop. A request cannot ask the kernel for that without waiting for itself.
+    stale: Sender<INodeNo>,
     /// The number of bytes that the disk does not have yet.
-    held: AtomicU64,
-    /// The largest number of unsynced bytes to hold in memory. When there are more, all of them are written to the disk, as an
-    /// operating system does when memory is scarce.
-    most: u64,
+    held: Arc<AtomicU64>,
     /// Whether changes are written to the disk immediately, because the filesystem is about to be unmounted.
     through: AtomicBool,
-    counts: Counts,
+    pub(super) counts: Counts,
 }
 
 #[derive(Default)]
-struct Counts {
+pub(super) struct Counts {
     writes: AtomicU64,
     syncs: AtomicU64,
     written_back: AtomicU64,
-    losses: AtomicU64,
-    lost: AtomicU64,
+    pub(super) losses: AtomicU64,
+    pub(super) lost: AtomicU64,
 }
 
 /// Statistics since the start of the mount.
@@ -65,54 +88,129 @@ pub(super) struct Stats {
     /// The rules in force.
     pub(super) rules: Vec<String>,
     /// The number of failures and delays that each rule has caused.
-    pub(super) struck: std::collections::BTreeMap<String, u64>,
+    pub(super) struck: BTreeMap<String, u64>,
 }
 
-/// The effect of a power failure.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Lost {
-    /// The number of files with unsynced changes.
-    pub(super) files: u64,
-    /// The number of lost changes.
-    pub(super) changes: u64,
-    /// The number of lost bytes.
-    pub(super) bytes: u64,
-    /// The number of bytes that reached the disk although they were not synced.
-    pub(super) kept_bytes: u64,
-    /// The number of lost changes to names.
-    pub(super) names: u64,
+/// The way by which a change comes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Manner {
+    Cached,
+    /// With O_DIRECT.
+    Direct,
+    /// From a memory mapping. A real disk has found space for the page when the process changed it.
+    Mapped,
+}
+
+/// What a sync is for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Scope {
+    /// fsync(2).
+    All,
+    /// fdatasync(2).
+    Data,
+    /// The bytes of a write with O_SYNC or O_DSYNC.
+    Bytes(Range<u64>),
 }
 
 impl State {
     /// Returns the state for the directory that `top` refers to.
-    pub(super) fn new(top: OwnedFd, most: u64) -> io::Result<Self> {
+    pub(super) fn new(
+        top: OwnedFd,
+        terms: Terms,
+        (rules, traps): (Arc<Rules>, Arc<Traps>),
+        stale: Sender<INodeNo>,
+    ) -> io::Result<Self> {
         Ok(Self {
             nodes: Nodes::new(top)?,
-            rules: Rules::default(),
-            traps: Traps::default(),
+            rules,
+            traps,
             names: Names::default(),
-            held: AtomicU64::new(0),
-            most,
+            terms,
+            waiting: Mutex::default(),
+            stale,
+            held: Arc::default(),
             through: AtomicBool::new(false),
             counts: Counts::default(),
         })
     }
 
-    /// Changes a file. If `durable` is true, waits until the change is on the disk.
-    pub(super) fn change(&self, node: &Node, change: Change, durable: bool) -> io::Result<()> {
-        self.rules.strike(Op::Write, || self.nodes.path(node))?;
+    /// Changes a file, unless a rule refuses that.
+    pub(super) fn change(&self, node: &Arc<Node>, change: Change, how: Manner) -> io::Result<()> {
+        let written = change.written().filter(|_| how != Manner::Mapped);
+        let needs_space = written.is_some_and(|bytes| node.past().needs_space(&bytes));
+        (self.rules).strike_if(Op::Write, needs_space, || self.nodes.path(node))?;
+        self.enter(node, change, how == Manner::Direct)
+    }
+
+    /// Does what fallocate(2) does, unless a rule refuses that.
+    pub(super) fn reserve(
+        &self,
+        node: &Arc<Node>,
+        bytes: Range<u64>,
+        mode: FallocateFlags,
+    ) -> io::Result<()> {
+        let punches = mode.contains(FallocateFlags::PUNCH_HOLE);
+        let needs_space = !punches && node.past().needs_space(&bytes);
+        (self.rules).strike_if(Op::Write, needs_space, || self.nodes.path(node))?;
+        let size = self.with_content(node, |content| Ok(content.size()))?;
+        let mut changes = Vec::new();
+        if punches || mode.contains(FallocateFlags::ZERO_RANGE) {
+            changes = zeros(bytes.start..bytes.end.min(size));
+        }
+        if !mode.contains(FallocateFlags::KEEP_SIZE) && bytes.end > size {
+            changes.push(Change::Resize { to: bytes.end });
+        }
+        if self.terms.is_real {
+            let (at, len) = (bytes.start, bytes.end - bytes.start);
+            let reserve = |disk: &File| Ok(rustix::fs::fallocate(disk, mode, at, len)?);
+            self.with_content(node, |content| content.pass_on(reserve))?;
+            (changes.iter()).for_each(|change| node.past().note(change, size));
+        } else {
+            (changes.into_iter()).try_for_each(|change| self.enter(node, change, false))?;
+        }
+        if !punches {
+            node.past().reserve(&bytes);
+        }
+        Ok(())
+    }
+
+    fn enter(&self, node: &Arc<Node>, change: Change, direct: bool) -> io::Result<()> {
         self.counts.writes.fetch_add(1, Ordering::Relaxed);
-        self.with_content(node, |content| {
+        let has_journal = change.written().is_none() && self.names.is_kept();
+        let waits = self.with_content(node, |content| {
             content.writable(node.at())?;
-            let bytes = content.change(change);
-            self.held.fetch_add(bytes, Ordering::Relaxed);
-            Ok(())
+            let (size, mut past) = (content.size(), node.past());
+            let written = change.written();
+            let journaled = (written.as_ref()).is_none_or(|it| it.end > size || past.is_first(it));
+            past.note(&change, size);
+            if self.terms.is_real {
+                let pass_on = |disk: &File| match &change {
+                    Change::Write { at, data } if direct => file::write_directly(disk, *at, data),
+                    _ => file::apply(disk, &change),
+                };
+                return content.pass_on(pass_on).map(|()| false);
+            }
+            if change == (Change::Resize { to: size }) {
+                return Ok(false);
+            }
+            content.change(Pending {
+                change,
+                at: Instant::now(),
+                direct,
+                journaled,
+            });
+            // Without a journal of names, a size is durable at once, as a name is.
+            if written.is_none() && !has_journal {
+                content.settle(Pending::is_size)?;
+            }
+            Ok(direct || has_journal)
         })?;
-        if durable {
-            self.sync(node)?;
-        } else if self.through.load(Ordering::Relaxed) {
-            self.write_back(node)?;
-        } else if self.held.load(Ordering::Relaxed) > self.most {
+        if waits {
+            self.waiting().insert(node.id, node.clone());
+        }
+        if self.through.load(Ordering::Relaxed) {
+            settle(node, |_| true)?;
+        } else if self.held.load(Ordering::Relaxed) > self.terms.most {
             self.counts.written_back.fetch_add(1, Ordering::Relaxed);
             self.write_all_back()?;
         }
@@ -120,47 +218,112 @@ impl State {
     }
 
     /// Makes a file durable, at the request of a process.
-    pub(super) fn sync(&self, node: &Node) -> io::Result<()> {
+    pub(super) fn sync(&self, node: &Node, scope: Scope) -> io::Result<()> {
         self.counts.syncs.fetch_add(1, Ordering::Relaxed);
         if let Err(blow) = self.rules.strike(Op::Sync, || self.nodes.path(node)) {
-            if blow.failed_sync == FailedSync::Forget
-                && let Some(content) = node.content().as_mut()
-            {
-                self.held.fetch_sub(content.forget(), Ordering::Relaxed);
+            return Err(self.fail_sync(node, blow));
+        }
+        let (last, disk) = self.with_content(node, |content| {
+            let last = match &scope {
+                Scope::Bytes(bytes) => content.settle_pages(bytes.clone())?,
+                Scope::All | Scope::Data => content.settle(|_| true)?,
+            };
+            Ok((last, content.disk()?))
+        })?;
+        node.past().synced = Some(Instant::now());
+        if !node.is_ours {
+            self.commit(last.max(self.names.last_of(node, scope != Scope::All)))?;
+        }
+        match self.terms.is_real && scope == Scope::All {
+            true => disk.sync_all(),
+            false => disk.sync_data(),
+        }
+    }
+
+    /// Does to the unsynced writes of a file what its failed sync does to them, and returns the error.
+    pub(super) fn fail_sync(&self, node: &Node, blow: Blow) -> io::Error {
+        if blow.failed_sync != FailedSync::Keep
+            && let Some(content) = node.content().as_mut()
+        {
+            content.forget();
+            content.evicts = blow.failed_sync == FailedSync::Evict;
+        }
+        blow.into()
+    }
+
+    /// Commits the journal up to this time, if there is one, and flushes the disk's cache.
+    pub(super) fn commit(&self, until: Option<Instant>) -> io::Result<()> {
+        until.into_iter().for_each(|until| self.names.commit(until));
+        let is_due = |one: &Pending| one.awaits_commit() && Some(one.at) <= until;
+        let mut done = Ok(());
+        self.waiting().retain(|_, node| {
+            let mut content = node.content();
+            let Some(content) = content.as_mut() else {
+                return false;
+            };
+            // An overwrite is of no use while the block itself may still be lost.
+            let mut all = content.unsynced().iter();
+            let is_firm = all.all(|one| !one.journaled || is_due(one));
+            if let Err(e) = content.settle(|one| is_due(one) || one.direct && is_firm) {
+                done = Err(e);
             }
-            return Err(blow.into());
+            (content.unsynced().iter()).any(|one| one.direct || one.is_size())
+        });
+        done
+    }
+
+    /// Returns the times of the changes that wait for nothing but a commit of the journal, in their order.
+    pub(super) fn uncommitted(&self) -> Vec<Instant> {
+        let mut times = self.names.times();
+        for node in self.waiting().values() {
+            let content = node.content();
+            let all = content.iter().flat_map(Content::unsynced);
+            times.extend(all.filter(|one| one.awaits_commit()).map(|one| one.at));
         }
-        self.names.synced(node);
-        match self.write_back(node)? {
-            Some(disk) => disk.sync_data(),
-            None => Ok(()),
+        times.sort();
+        times
+    }
+
+    /// Makes durable what a kernel would have written by now without being asked.
+    pub(super) fn age(&self) -> io::Result<()> {
+        let now = Instant::now();
+        let is_old = |one: &Pending| now.duration_since(one.at) >= self.terms.age;
+        let mut last = now.checked_sub(COMMIT);
+        for node in self.nodes.all() {
+            last = last.max(settle(&node, is_old)?);
+        }
+        match self.uncommitted().first() {
+            Some(first) if Some(*first) <= last => self.commit(last),
+            _ => Ok(()),
         }
     }
 
-    /// Writes the unsynced changes of a file to the disk. Returns a handle for flushing the disk's own cache.
-    fn write_back(&self, node: &Node) -> io::Result<Option<std::fs::File>> {
-        let mut content = node.content();
-        let Some(content) = content.as_mut() else {
-            return Ok(None);
-        };
-        let synced = content.sync()?;
-        self.held.fetch_sub(synced, Ordering::Relaxed);
-        content.disk().map(Some)
-    }
-
-    /// Writes the unsynced changes of all files to the disk.
+    /// Writes the unsynced changes of all files to the disk, and commits the journal.
     pub(super) fn write_all_back(&self) -> io::Result<()> {
         for node in self.nodes.all() {
-            self.write_back(&node)?;
+            settle(&node, |_| true)?;
         }
+        self.commit(Some(Instant::now()))?;
         self.let_go();
         Ok(())
     }
 
-    /// Records that the kernel has dropped `times` references to a file.
-    pub(super) fn forget(&self, id: INodeNo, times: u64) {
-        let dropped = self.nodes.forget(id, times);
-        self.held.fetch_sub(dropped, Ordering::Relaxed);
+    /// Records that a handle of a file was closed.
+    pub(super) fn close(&self, node: &Node) {
+        let mut content = node.content();
+        let Some(open) = content.as_mut() else {
+            return;
+        };
+        open.opens = open.opens.saturating_sub(1);
+        if open.opens > 0 {
+            return;
+        }
+        open.awaited.clear();
+        if open.evicts && open.evict().is_ok() {
+            // Nobody listens if the filesystem is ending.
+            let _ = self.stale.send(INodeNo(node.id));
+        }
+        content.take_if(|open| open.is_clean());
     }
 
     /// Runs `work` on the content of a file, and opens the file first if necessary.
@@ -172,49 +335,11 @@ impl State {
         let mut content = node.content();
         match content.as_mut() {
             Some(content) => work(content),
-            None => work(content.insert(Content::open(node.at(), false)?)),
+            None => work(content.insert(Content::open(node.at(), self.held.clone())?)),
         }
     }
 
-    /// Simulates a power failure, and invalidates the kernel's page cache before and after the failure. The first invalidation
-    /// makes the kernel flush memory-mapped data to this filesystem, so that this data can be lost, too. The second makes the
-    /// kernel drop the lost data from its cache, and read the disk's version again.
-    pub(super) fn lose(
-        &self,
-        how: Survive,
-        seed: u64,
-        names: bool,
-        kernel: &Notifier,
-    ) -> io::Result<Lost> {
-        let mut nodes = self.nodes.all();
-        nodes.sort_by_key(|n| n.id);
-        self.invalidate(kernel);
-        let mut lost = Lost::default();
-        for node in &nodes {
-            let mut content = node.content();
-            let Some(content) = content.as_mut().filter(|c| !c.is_clean()) else {
-                continue;
-            };
-            // Each file has its own random numbers, so that its losses do not depend on the number of other files.
-            let mut rng = Pcg64::seed_from_u64(seed ^ node.id.wrapping_mul(0x9E37_79B9_7F4A_7C15));
-            let (bytes, loss) = content.lose(how, &mut rng)?;
-            self.held.fetch_sub(bytes, Ordering::Relaxed);
-            lost.files += 1;
-            lost.changes += loss.changes;
-            lost.bytes += loss.bytes;
-            lost.kept_bytes += loss.kept;
-        }
-        lost.names = self
-            .names
-            .power_fails(names, &*self.nodes.get(INodeNo::ROOT)?, kernel)?;
-        self.invalidate(kernel);
-        self.let_go();
-        self.counts.losses.fetch_add(1, Ordering::Relaxed);
-        self.counts.lost.fetch_add(lost.bytes, Ordering::Relaxed);
-        Ok(lost)
-    }
-
-    /// Makes the kernel ask again for the contents and sizes of all files.
+    /// Makes the kernel send the changed pages of memory mappings, and ask again for the contents and sizes of all files.
     pub(super) fn invalidate(&self, kernel: &Notifier) {
         for node in self.nodes.all() {
             // This fails if the kernel no longer knows the file, and then there is nothing to invalidate.
@@ -244,16 +369,34 @@ impl State {
     }
 
     /// Closes each file, unless a process has it open or it has unsynced changes.
-    fn let_go(&self) {
+    pub(super) fn let_go(&self) {
         for node in self.nodes.all() {
-            let mut content = node.content();
-            if content
-                .as_ref()
-                .is_some_and(|c| c.opens == 0 && c.is_clean())
-            {
-                *content = None;
-            }
+            node.content().take_if(|it| it.opens == 0 && it.is_clean());
         }
         self.nodes.sweep();
     }
+
+    /// Locks and returns the files that wait for a commit or a flush. Who needs a content too locks that second.
+    pub(super) fn waiting(&self) -> MutexGuard<'_, BTreeMap<u64, Arc<Node>>> {
+        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn settle(node: &Node, wanted: impl Fn(&Pending) -> bool) -> io::Result<Option<Instant>> {
+    (node.content().as_mut()).map_or(Ok(None), |content| content.settle(wanted))
+}
+
+/// Returns the changes that fill these bytes with zeros. Only whole blocks are freed; in the others, the zeros are data.
+fn zeros(bytes: Range<u64>) -> Vec<Change> {
+    let at = bytes.start.next_multiple_of(PAGE).min(bytes.end);
+    let until = (bytes.end / PAGE * PAGE).max(at);
+    let write = |part: Range<u64>| Change::Write {
+        at: part.start,
+        data: vec![0; (part.end - part.start) as usize].into(),
+    };
+    let edges = [bytes.start..at, until..bytes.end].into_iter();
+    let len = until - at;
+    let hole = (len > 0).then_some(Change::Zero { at, len });
+    let edges = edges.filter(|part| !part.is_empty()).map(write);
+    hole.into_iter().chain(edges).collect()
 }

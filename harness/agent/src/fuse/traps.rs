@@ -10,7 +10,6 @@
 
 use std::{
     collections::BTreeMap,
-    io,
     path::{Path, PathBuf},
     sync::{
         Condvar, Mutex, MutexGuard, PoisonError,
@@ -27,6 +26,7 @@ use super::{
     glob::Glob,
     mount::Place,
     probe::is_ours,
+    rules::{Blow, FailedSync},
 };
 use crate::{answer::Failure, moments::shape};
 
@@ -102,7 +102,12 @@ pub(crate) enum Wish {
     /// Return the moment at which the disk is held.
     Holding,
     /// Fail one operation with EIO, or stall it until the blow is removed. It is the held operation, or else the next one.
-    Once { name: String, stall: bool },
+    /// A sync that fails gives up its writes, unless `keep` is true.
+    Once {
+        name: String,
+        stall: bool,
+        keep: bool,
+    },
 }
 
 /// The answer to a [`Wish`].
@@ -156,6 +161,7 @@ struct Armed {
 struct Once {
     name: String,
     stall: bool,
+    keep: bool,
     /// The number of the operation to hit. `None` stands for the next one.
     ticket: Option<u64>,
     hit: Option<String>,
@@ -286,12 +292,13 @@ impl Traps {
                 told.moment = sprung.or_else(|| blow?.hit.clone());
             }
             Wish::Holding => told.moment = inner.holding().map(|(moment, _)| moment.clone()),
-            Wish::Once { name, stall } => {
+            Wish::Once { name, stall, keep } => {
                 if inner.blows.iter().all(|once| once.name != name) {
                     let ticket = inner.holding().map(|(_, ticket)| *ticket);
                     inner.blows.push(Once {
                         name,
                         stall,
+                        keep,
                         ticket,
                         hit: None,
                     });
@@ -315,7 +322,7 @@ impl Traps {
         &self,
         thread: u32,
         what: impl FnOnce() -> (Step, String),
-    ) -> io::Result<()> {
+    ) -> Result<(), Blow> {
         if !self.used.load(Ordering::Relaxed) || thread == 0 {
             return Ok(());
         }
@@ -338,7 +345,12 @@ impl Traps {
         };
         (once.hit, once.ticket) = (Some(moment), Some(ticket));
         if !once.stall {
-            return Err(Errno::IO.into());
+            let failed_sync = match once.keep {
+                true => FailedSync::Keep,
+                false => FailedSync::Evict,
+            };
+            let errno = Errno::IO;
+            return Err(Blow { errno, failed_sync });
         }
         while inner.blows.iter().any(|once| once.ticket == Some(ticket)) {
             inner = self.rest(inner, thread, ticket)?;
@@ -352,12 +364,13 @@ impl Traps {
         inner: MutexGuard<'a, Inner>,
         thread: u32,
         ticket: u64,
-    ) -> io::Result<MutexGuard<'a, Inner>> {
+    ) -> Result<MutexGuard<'a, Inner>, Blow> {
         let waited = self.changed.wait_timeout(inner, BEAT);
         let (mut inner, _) = waited.unwrap_or_else(PoisonError::into_inner);
         if is_killed(thread) {
             inner.let_go(ticket);
-            return Err(Errno::INTR.into());
+            let (errno, failed_sync) = (Errno::INTR, FailedSync::Keep);
+            return Err(Blow { errno, failed_sync });
         }
         Ok(inner)
     }

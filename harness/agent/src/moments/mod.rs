@@ -50,6 +50,9 @@ enum Request {
         dirs: Vec<PathBuf>,
         name: String,
         stall: bool,
+        /// Whether a failed sync keeps the writes for the next one.
+        #[serde(default)]
+        keep: bool,
     },
     /// Prints `struck` if the blow with this name has hit an operation, and `none` otherwise.
     Struck { dirs: Vec<PathBuf>, name: String },
@@ -105,13 +108,18 @@ fn run(request: Request) -> Result<String, Failure> {
                 Ok(found)
             })
         }
-        Request::Once { dirs, name, stall } => {
+        Request::Once {
+            dirs,
+            name,
+            stall,
+            keep,
+        } => {
             let holds = |dir: &&PathBuf| {
                 traps::tell(dir, Wish::Holding).is_ok_and(|told| told.moment.is_some())
             };
             let dir = dirs.iter().find(holds).or(dirs.first());
             let dir = dir.ok_or_else(|| Failure("there is no data directory".to_owned()))?;
-            traps::tell(dir, Wish::Once { name, stall }).map(|_| String::new())
+            traps::tell(dir, Wish::Once { name, stall, keep }).map(|_| String::new())
         }
         Request::Struck { dirs, name } => {
             let hit = first(&dirs, &Wish::Look(name))?;

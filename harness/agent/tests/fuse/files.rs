@@ -11,8 +11,12 @@ use std::{
 
 use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg64;
+use rustix::fs::OFlags;
 
-use crate::fuse::space::Space;
+use crate::fuse::{
+    PROGRAM,
+    space::{Space, eventually},
+};
 
 fn append(path: &Path, text: &str) -> File {
     let mut file = OpenOptions::new().append(true).open(path).unwrap();
@@ -37,7 +41,7 @@ fn what_was_synced_survives_and_what_was_not_is_lost() {
         .unwrap()
         .set_len(1)
         .unwrap();
-    // The name of a file is durable immediately, but its contents are durable only after a sync.
+    // The name and the size of a file are durable immediately, but its contents are durable only after a sync.
     std::fs::rename(space.path("never"), space.path("renamed")).unwrap();
     let dsync = rustix::fs::OFlags::DSYNC.bits() as i32;
     let how = OpenOptions::new()
@@ -53,7 +57,7 @@ fn what_was_synced_survives_and_what_was_not_is_lost() {
     assert_eq!(space.stats()["unsynced_bytes"], 24);
     assert_eq!(space.lose(&[]), 24);
     let left = ["before", "synced", "cut", "renamed", "dsync"].map(|n| space.read(n));
-    assert_eq!(left, ["before", "synced", "a long text", "", "waited for"]);
+    assert_eq!(left, ["before", "synced", "a", "", "waited for"]);
     assert_eq!(std::fs::metadata(space.path("synced")).unwrap().len(), 6);
     assert!(space.path("renamed").exists() && !space.path("never").exists());
 
@@ -195,6 +199,98 @@ fn faults_select_by_call_path_and_probability_and_are_cleared_separately() {
     let late = space.fuse("probe", &["--file", ".probe", "--on", "sync", "--time"]);
     let late: u64 = late.trim_end_matches(" ms").parse().unwrap();
     assert!(late >= 80, "{late}");
+}
+
+#[test]
+#[ignore = "needs root and /dev/fuse"]
+fn a_write_reaches_the_disk_by_itself_when_it_is_old_enough() {
+    let space = Space::new(&[]);
+    space.fuse("mount", &["--age", "1"]);
+    space.write("old", "old", false);
+    // Nobody has to cut the power for that.
+    eventually("the write is written back", || {
+        space.stats()["unsynced_bytes"] == 0
+    });
+    space.lose(&[]);
+    assert_eq!(space.read("old"), "old");
+}
+
+#[test]
+#[ignore = "needs root, /dev/fuse and python3"]
+fn a_full_disk_refuses_only_what_needs_space_and_leaves_mapped_memory_alone() {
+    let space = Space::mounted(&["python3"]);
+    let script = r#"
+import errno, mmap, os, subprocess, sys
+program, top = sys.argv[1:]
+os.chdir(top)
+def new(name, data):
+    fd = os.open(name, os.O_RDWR | os.O_CREAT)
+    os.write(fd, data)
+    os.fsync(fd)
+    return fd
+a, b, reserved, sparse, mapped = (new(name, b"o" * 8192) for name in "abrsm")
+os.posix_fallocate(reserved, 0, 1 << 20)
+os.ftruncate(sparse, 1 << 20)
+memory = mmap.mmap(mapped, 4096)
+memory[:3] = b"new"
+os.waitpid(os.posix_spawn(program, [program, "node", "fuse", "fail", top, "--name=f", "--on=write", "--on=create", "--error=enospc"], {}), 0)
+for work in (
+    lambda: os.pwrite(a, b"n", 0), lambda: os.pwrite(reserved, b"n", 500_000), lambda: os.ftruncate(b, 4096), lambda: os.open("b", os.O_WRONLY | os.O_TRUNC),
+    memory.flush, lambda: os.pwrite(a, b"n", 8192), lambda: os.pwrite(b, b"n", 0), lambda: os.pwrite(sparse, b"n", 500_000),
+    lambda: os.posix_fallocate(a, 0, 1 << 20), lambda: os.open("c", os.O_CREAT),
+):
+    try:
+        work()
+        print("ok", end=" ")
+    except OSError as error:
+        print(errno.errorcode[error.errno], end=" ")
+print(memory[:3].decode())
+"#;
+    let said = space.run(&["python3", "-c", script, PROGRAM, &space.dir()]);
+    assert_eq!(
+        said.out,
+        "ok ok ok ok ok ENOSPC ENOSPC ENOSPC ENOSPC ENOSPC new"
+    );
+}
+
+#[test]
+#[ignore = "needs root and /dev/fuse"]
+fn a_sync_makes_durable_what_it_does_on_ext4_and_xfs_and_no_more() {
+    let space = Space::mounted(&[]);
+    space.fuse("journal", &[]);
+    let page = |letter: &str| letter.repeat(4096);
+    let open = |name: &str, flags: OFlags| {
+        let mut how = OpenOptions::new();
+        let how = how.write(true).custom_flags(flags.bits() as i32);
+        how.open(space.path(name)).unwrap()
+    };
+    let first = |name: &str| space.read(name).chars().next();
+    for name in ["log", "direct", "cut", "old"] {
+        space.write(name, &page("o").repeat(2), true);
+    }
+
+    // An overwrite commits no journal, but its sync flushes the direct writes of other files.
+    std::fs::rename(space.path("old"), space.path("new")).unwrap();
+    open("cut", OFlags::TRUNC);
+    (open("direct", OFlags::DIRECT).write_all(page("n").as_bytes())).unwrap();
+    open("log", OFlags::empty()).write_all_at(b"x", 0).unwrap();
+    open("log", OFlags::DSYNC).write_all_at(b"y", 4096).unwrap();
+    space.lose(&["--names"]);
+    assert_eq!(
+        ["old", "cut", "direct", "log"].map(first),
+        ['o', 'o', 'n', 'o'].map(Some)
+    );
+    assert_eq!(&space.read("log")[4096..4097], "y");
+
+    std::fs::rename(space.path("old"), space.path("new")).unwrap();
+    open("cut", OFlags::TRUNC).write_all(b"n").unwrap();
+    append(&space.path("log"), "more").sync_data().unwrap();
+    (open("direct", OFlags::DIRECT).write_all(page("x").as_bytes())).unwrap();
+    space.lose(&["--names"]);
+    assert_eq!(
+        ["new", "cut", "direct"].map(first),
+        [Some('o'), None, Some('n')]
+    );
 }
 
 /// Does the same operation on two files, and compares the results.

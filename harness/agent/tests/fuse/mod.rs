@@ -10,6 +10,7 @@
 )]
 
 mod files;
+mod kernel;
 mod life;
 mod moments;
 mod space;

@@ -81,6 +81,59 @@ fn a_held_operation_goes_on_fails_once_or_dies_with_its_process() {
 
 #[test]
 #[ignore = "needs root and /dev/fuse"]
+fn a_second_sync_succeeds_without_the_data_of_the_first() {
+    let space = Space::mounted(&[]);
+    for (keep, left) in [(false, "old"), (true, "new")] {
+        space.write("a", "old", true);
+        // The trap sees only processes of its own namespace. The shell keeps the file open between the two syncs.
+        let script = r#"exec 3<>"$0/a" && printf new >&3 && "$1" node moments "$2" && ! sync -d "$0/a" 2>/dev/null && sync -d "$0/a" && cat "$0/a""#;
+        let once =
+            json!({ "once": { "dirs": [space.dir()], "name": "f", "stall": false, "keep": keep } });
+        let said = space.run(&["sh", "-c", script, &space.dir(), PROGRAM, &once.to_string()]);
+        assert_eq!(said.out, "new");
+        space.fuse("clear", &[]);
+        eventually("the closed file shows the disk", || space.read("a") == left);
+        space.lose(&[]);
+        assert_eq!(space.read("a"), left);
+    }
+}
+
+#[test]
+#[ignore = "needs root and /dev/fuse"]
+fn a_write_with_o_dsync_can_be_torn_before_its_sync() {
+    let space = Space::mounted(&["pgrep"]);
+    let is_torn = |seed: u64| {
+        space.write("a", &"o".repeat(16384), true);
+        let trap = json!({ "name": "t", "op": "sync", "file": "a", "nth": 1, "starting": null, "hold": true });
+        ask(&space, "tell", json!({ "wish": { "arm": trap } }));
+        let to = format!("of={}/a", space.dir());
+        let dd = [
+            "dd",
+            "if=/dev/zero",
+            &to,
+            "bs=16k",
+            "count=1",
+            "conv=notrunc",
+            "oflag=dsync",
+        ];
+        let mut writer = space.inside(&dd).spawn().unwrap();
+        ask(
+            &space,
+            "await-file",
+            json!({ "name": "t", "millis": 60_000 }),
+        );
+        assert!(space.run(&["sh", "-c", "kill -9 $(pgrep -x dd)"]).ok);
+        writer.wait().unwrap();
+        space.fuse("clear", &[]);
+        space.lose(&["--survive", "torn", "--seed", &seed.to_string()]);
+        let text = space.read("a");
+        text.contains('o') && text.contains('\0')
+    };
+    assert!((0..3).all(is_torn));
+}
+
+#[test]
+#[ignore = "needs root and /dev/fuse"]
 fn a_power_failure_spares_what_was_written_back() {
     let space = Space::mounted(&[]);
     let write = |script: &str| assert!(space.run(&["sh", "-c", script, &space.dir()]).ok);
@@ -108,13 +161,13 @@ fn a_power_failure_takes_back_only_the_names_that_no_sync_has_committed() {
     let names = ["--names"];
     // The sync of a new file keeps its name, and the directory that it is in.
     assert_eq!(
-        after("mkdir d && printf 1 >d/a && sync d/a && : >b", &names),
+        after("mkdir d && printf 1 >d/a && sync -d d/a && : >b", &names),
         "d/a=1"
     );
-    let replace = "printf 2 >d/t && sync d/t && mv d/t d/a";
+    let replace = "printf 2 >d/t && sync -d d/t && mv d/t d/a";
     assert_eq!(after(replace, &names), "d/a=1 d/t=2");
     assert_eq!(after("rm -r d && mkdir e && : >e/f", &names), "d/a=1 d/t=2");
-    assert_eq!(after(&format!("{replace} && sync d"), &names), "d/a=2");
+    assert_eq!(after(&format!("{replace} && sync -d d"), &names), "d/a=2");
     assert_eq!(after("mv d/a d/z", &[]), "d/z=2");
     assert_eq!(after("true", &names), "d/z=2");
 }

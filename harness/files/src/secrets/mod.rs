@@ -176,6 +176,14 @@ pub fn in_quoted_file<'a>(name: &Path, contents: &'a [u8]) -> Cow<'a, [u8]> {
     file(name, contents, Author::Other)
 }
 
+/// Overwrites the distinctive secrets in data whose length must not change, such as an archive.
+pub fn overwrite(data: &mut [u8]) {
+    let known = known();
+    let distinctive = known.all.iter().filter(|it| is_distinctive(&it.text));
+    let places = Vec::from_iter(distinctive.flat_map(|it| it.places(data, Author::Other)));
+    places.into_iter().for_each(|place| data[place].fill(b'*'));
+}
+
 fn file<'a>(name: &Path, contents: &'a [u8], author: Author) -> Cow<'a, [u8]> {
     if name
         .extension()

@@ -324,7 +324,7 @@ pub fn soften(check: &mut Check, terms: &Terms) -> Vec<Cause> {
 }
 
 /// Returns a finding whose evidence comes from the nodes.
-fn finding(
+pub(crate) fn finding(
     (code, property): (&str, &str),
     title: String,
     explanation: String,

@@ -42,7 +42,7 @@ create() {
   # Without the sync, a power failure could lose the system tables, the keys and the clients' user. A sync of the whole machine
   # would not reach a FUSE filesystem.
   mysqld --no-defaults --user=nobody --datadir="$home/data" --initialize-insecure --init-file="$home/private/user.sql" "$@" &&
-    find "$home/data" -exec sync {} +
+    find "$home/data" -exec sync -d {} +
 }
 [ -d "$home/data/mysql" ] || create "$@" || exit
 exec mysqld --no-defaults --user=nobody --datadir="$home/data" "$@"

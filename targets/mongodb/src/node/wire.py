@@ -8,6 +8,8 @@ from __future__ import annotations
 import base64
 import hashlib
 import hmac
+import json
+import os
 import secrets
 import socket
 from pathlib import Path
@@ -15,6 +17,9 @@ from struct import pack, unpack_from
 from typing import Any
 
 PORT = 27017
+# During a chore, the beginning of the lines that are recorded with the fault, and those of the commands that are left out there.
+TELLS = os.environ.get("schism_tells")
+UNTOLD = ("hello", "ismaster", "sasl", "list")
 OP_MSG = 2013
 # The formats of the BSON types that are numbers: double, boolean, int32 and int64.
 NUMBERS = {1: "<d", 8: "<?", 16: "<i", 18: "<q"}
@@ -90,6 +95,8 @@ class Server:
 
     def call(self, database: str, /, **command: object) -> Document:
         """Runs a command, and returns its answer."""
+        if TELLS and not next(iter(command)).lower().startswith(UNTOLD):
+            print(f"{TELLS}db.getSiblingDB('{database}').runCommand({json.dumps(command, default=str)})", flush=True)
         body = encode({**command, "$db": database, "$readPreference": {"mode": "nearest"}})
         self.socket.sendall(pack("<iiiiib", len(body) + 21, 1, 0, OP_MSG, 0, 0) + body)
         header = self.read(21)

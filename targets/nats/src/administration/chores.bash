@@ -28,12 +28,18 @@ described() {
 }
 description() { printf '%s;' "$(strings description)"; }
 
-update_stream() { within 5 api "STREAM.UPDATE.$stream" "$(described created)"; }
+# Runs `api`, and records the request with the fault.
+told() {
+  [[ -z $schism_tells ]] || echo "${schism_tells}nats request '\$JS.API.$1' '${2-}'"
+  api "$@"
+}
+
+update_stream() { within 5 told "STREAM.UPDATE.$stream" "$(described created)"; }
 update_streams() { each_stream update_stream; }
 stream_descriptions() { each_stream description; }
 
 update_consumer() {
-  within 5 api "CONSUMER.DURABLE.CREATE.$stream.$consumer" "{\"stream_name\":\"$stream\",\"config\":$(described delivered)}"
+  within 5 told "CONSUMER.DURABLE.CREATE.$stream.$consumer" "{\"stream_name\":\"$stream\",\"config\":$(described delivered)}"
 }
 update_consumers() { each_consumer update_consumer; }
 consumer_descriptions() { each_consumer description; }
@@ -41,7 +47,7 @@ consumer_descriptions() { each_consumer description; }
 # Saves a backup of a stream. The server sends it in parts, each of which must be acknowledged. An empty part is the last.
 snapshot() {
   local parts=_INBOX.$$-$RANDOM$RANDOM
-  within 5 main_stream && within 5 api "STREAM.SNAPSHOT.$stream" "{\"deliver_subject\":\"$parts\",\"jsck\":true}" || fail "$answer"
+  within 5 main_stream && within 5 told "STREAM.SNAPSHOT.$stream" "{\"deliver_subject\":\"$parts\",\"jsck\":true}" || fail "$answer"
   printf 'SUB %s 2\r\n' "$parts" >&3
   while message || fail "the snapshot of $stream has stalled"; ((size > 0)); do
     timeout 5 head -c "$size" <&3 || exit
@@ -55,6 +61,7 @@ snapshot_time() { stat -c 'saved at %y' "$home/backup" 2>/dev/null || echo none;
 # Makes the server read its configuration again. $1 is its pid file.
 reload() {
   local before
+  echo "${schism_tells}nats-server --signal reload"
   before=$(reload_time) && read -r pid _ <"$1" && kill -HUP "$pid" || exit
   within 5 differs reload_time "$before" || fail "the server has not reloaded its configuration"
 }
@@ -72,6 +79,7 @@ differs() {
 move_meta_leader() {
   local before
   before=$(meta_leader) || exit
+  echo "${schism_tells}nats request '\$JS.API.META.LEADER.STEPDOWN' ''"
   system "\$JS.API.META.LEADER.STEPDOWN" || fail "$answer"
   within 10 differs meta_leader "$before" || fail "$before still leads"
 }
@@ -80,7 +88,7 @@ meta_leader() {
   strings leader
 }
 
-move_consumer_leader() { api "CONSUMER.LEADER.STEPDOWN.$stream.$consumer"; }
+move_consumer_leader() { told "CONSUMER.LEADER.STEPDOWN.$stream.$consumer"; }
 move_consumer_leaders() {
   local before
   before=$(consumer_leaders) || exit

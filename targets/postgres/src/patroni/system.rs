@@ -225,6 +225,9 @@ impl DataFiles for Patroni {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![format!("{HOME}/data"), format!("{HOME}/etcd")]
     }
+    fn configuration(&self, _: &Node) -> Vec<String> {
+        vec![format!("{HOME}/patroni.yaml")]
+    }
 }
 
 impl Primaries for Patroni {

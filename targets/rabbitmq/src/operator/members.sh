@@ -15,7 +15,7 @@ remove() {
 add() {
   retries=cluster_formation.discovery_retry_limit
   { grep -v "^$retries " rabbitmq.conf && echo "$retries = 1000000"; } >joining.conf && mv joining.conf rabbitmq.conf &&
-    find data -mindepth 1 -delete && sync -f data rabbitmq.conf && sh -c "$1" && finish 75 "$2" 127.0.0.1
+    find data -mindepth 1 -delete && sync -d data && sync -f rabbitmq.conf && sh -c "$1" && finish 75 "$2" 127.0.0.1
 }
 
 # Arguments: the expressions that take this node's replicas away, that give it new ones, and that keep trying to in the background.

@@ -81,7 +81,9 @@ impl Administration for Rabbitmq {
         }
         let chore = |(name, run, look): (&str, &str, &str)| Chore {
             name: name.to_owned(),
-            run: self.task(node, run),
+            run: self
+                .task(node, run)
+                .telling(&format!("rabbitmqctl eval '{run}'")),
             look: self.look(node, look),
         };
         let replace = self.is_replicated().then(|| {
@@ -89,7 +91,13 @@ impl Administration for Rabbitmq {
             let [shrink, grow, later] = steps.map(|step| self.about(node, step));
             Chore {
                 name: "replace-replicas".to_owned(),
-                run: self.change(&["replace", &shrink, &grow, &later], &[]),
+                run: self
+                    .change(&["replace", &shrink, &grow, &later], &[])
+                    .telling(&format!(
+                        "% Subject is this node.{}{}",
+                        erlang::SHRINK_SPARE,
+                        erlang::GROW
+                    )),
                 look: self.look(node, erlang::REPLICAS),
             }
         });

@@ -7,6 +7,7 @@ idle() {
 }
 # Runs the command $1, which forks a child, and waits for the child. The field $2 says how it ended.
 in_background() {
+  echo "$schism_tells$1"
   await 8 "the server refuses $1" begin "$1"
   await 15 "$1 does not end" idle
   [ "$(field "$me" "$2")" = ok ] || fail "$1 has failed"
@@ -16,12 +17,16 @@ rewrite() { in_background BGREWRITEAOF aof_last_bgrewrite_status; }
 save() { in_background BGSAVE rdb_last_bgsave_status; }
 forks() { field "$me" total_forks; }
 
-rewrite_config() { server "$me" CONFIG REWRITE || fail "the configuration was not rewritten"; }
+rewrite_config() {
+  echo "${schism_tells}CONFIG REWRITE"
+  server "$me" CONFIG REWRITE || fail "the configuration was not rewritten"
+}
 config_written() { stat -c %y redis.conf; }
 
 # Closes the replication links of the server. Each replica then connects again, and asks for what it has missed.
 reconnect() {
   for kind in master replica; do
+    echo "${schism_tells}CLIENT KILL TYPE $kind"
     server "$me" CLIENT KILL TYPE $kind || fail "the links were not closed"
   done
 }

@@ -33,7 +33,7 @@ forgotten() {
 add() {
   start=$1
   shift
-  configure "$@" && find data -mindepth 1 -delete && sync -f data redis.conf && sh -c "$start" || exit 1
+  configure "$@" && find data -mindepth 1 -delete && sync -d data && sync -f redis.conf && sh -c "$start" || exit 1
   enter "$@"
   # If the copy fails, the health check at the end of the run says so. An older release may be unable to read it.
   (await 15 "the server has not copied the data yet" copied)

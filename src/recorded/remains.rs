@@ -1,0 +1,78 @@
+//! Keeps the data directories that a power failure has damaged, beside the bug report of their run.
+
+use std::path::Path;
+
+use control::Cluster;
+use nemesis::{Arrangement, Disks, Kind};
+use reports::Report;
+use runner::store::RunDir;
+
+use crate::config::Config;
+
+/// The largest number of bytes of files in one archive, before compression.
+pub(crate) const MOST: u64 = 256 << 20;
+/// The largest number of nodes whose data is kept.
+const NODES: usize = 3;
+const PREFIX: &str = "data-";
+const SUFFIX: &str = ".tar.zst";
+
+/// Returns how much is copied right after each power failure. That takes time, so only a script does it, such as that of a repeated
+/// run. Other runs keep the directories as they are in the end.
+pub(crate) fn kept_each_time(config: &Config) -> u64 {
+    match config.schedule.arrangement {
+        Arrangement::Script(_) => MOST,
+        _ => 0,
+    }
+}
+
+/// Fetches the data of the nodes that lost power before the first finding, if there is one. The finding's own node comes first.
+pub(crate) fn collect(
+    disks: &Disks,
+    cluster: &Cluster,
+    report: &Report,
+    dir: &RunDir,
+) -> Result<(), String> {
+    let Some(finding) = report.findings.first().map(|view| &view.finding) else {
+        return Ok(());
+    };
+    let faults = report.faults.iter().rev().map(|fault| &fault.span);
+    let failures = faults.filter(|it| {
+        it.kind == Kind::LoseUnsynced.word() && it.injected.is_some() && it.began <= finding.until
+    });
+    let mut nodes = Vec::new();
+    for node in failures.flat_map(|it| &it.nodes) {
+        nodes.extend(Some(node).filter(|node| !nodes.contains(node)));
+    }
+    nodes.sort_by_key(|node| finding.title.split(' ').next() != Some(node));
+    for node in nodes.into_iter().take(NODES) {
+        for (archive, number) in disks.remains(node, MOST)?.iter().zip(1..) {
+            let which = if number == 1 {
+                String::new()
+            } else {
+                format!("-{number}")
+            };
+            let to = dir.file(&format!("{PREFIX}{node}{which}{SUFFIX}"));
+            let to = to.map_err(|e| e.to_string())?;
+            let copy = tempfile::NamedTempFile::new_in(dir.path()).map_err(|e| e.to_string())?;
+            let fetched = cluster
+                .remote(node)
+                .download(archive, copy.path(), u64::MAX);
+            fetched.map_err(|e| e.to_string())?;
+            compress(copy.path(), &to).map_err(|e| format!("{}: {e}", to.display()))?;
+        }
+    }
+    Ok(())
+}
+
+fn compress(from: &Path, to: &Path) -> std::io::Result<()> {
+    let mut bytes = std::fs::read(from)?;
+    files::secrets::overwrite(&mut bytes);
+    files::write(to, |out| zstd::stream::copy_encode(&bytes[..], out, 1))
+}
+
+/// Returns the names of the archives in a run's folder.
+pub(crate) fn names(dir: &Path) -> Vec<String> {
+    let mut names = super::logs::entries(dir);
+    names.retain(|name| name.starts_with(PREFIX) && name.ends_with(SUFFIX));
+    names
+}
