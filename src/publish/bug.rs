@@ -202,7 +202,8 @@ fn errors(dir: &RunDir, report: &Report) -> BTreeMap<usize, Said> {
             .rev()
             .find_map(|entry| match (found.code.as_str(), entry) {
                 (CRASHED | NO_RESTART, Entry::Exit(it))
-                    if is_about(&it.exit.node) && it.exit.seen <= found.until =>
+                    if is_about(&it.exit.node)
+                        && (found.code == NO_RESTART || it.exit.seen <= found.until) =>
                 {
                     Some(Said::Last(it.said.cause()?.to_owned()))
                 }

@@ -19,6 +19,20 @@ const AS_AT_FIRST: usize = 8;
 /// The number of characters after which a line is cut off.
 const WIDTH: usize = 300;
 
+/// The kinds of fault after which a server is started again.
+const RESTARTING: [&str; 10] = [
+    "kill",
+    "crash-loop",
+    "lose-unsynced",
+    "power",
+    "terminate",
+    "rolling-restart",
+    "upgrade",
+    "membership",
+    "corrupt",
+    "disk",
+];
+
 /// The telling lines of a restart.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Restart {
@@ -59,14 +73,16 @@ pub(super) fn select(
 ) -> BTreeMap<usize, Restart> {
     let starts = Vec::from_iter((0..lines.len()).filter(|at| raw[*at].starts_with(MARK)));
     let faults = report.faults.iter().rev().map(|fault| &fault.span);
-    let faults = faults.filter(|fault| fault.nodes.iter().any(|it| it == node));
+    let faults = faults.filter(|fault| {
+        fault.nodes.iter().any(|it| it == node) && RESTARTING.contains(&fault.kind.as_str())
+    });
     let each = report.findings.iter().take(MAX_FINDINGS).filter_map(|view| {
         let until = view.finding.until;
         let time = |at: &usize| Some(Nanos(u64::try_from(lines[*at].at?).ok()?));
         let mut before = faults.clone().filter(|fault| fault.overlaps(Nanos(0), until));
         let (life, began) = before.find_map(|fault| {
             let life = starts.iter().position(|at| time(at) >= Some(fault.began))?;
-            (life > 0 && time(&starts[life]) <= Some(until)).then_some((life, fault.began))
+            (life > 0 && time(&(starts[life] - 1)) <= Some(until)).then_some((life, fault.began))
         })?;
         let (lines, complaint) = tell(&starts, life, lines, raw)?;
         let caption = format!(

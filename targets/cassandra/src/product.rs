@@ -278,9 +278,12 @@ mod tests {
             syncs_later: true,
             ..Settings::default()
         };
-        assert_eq!(
-            service(Consistency::Quorum, settings).explanations()[0].after,
-            CRASHES
+        let periodic = service(Consistency::Quorum, settings);
+        let after = periodic.explanations()[0].after.iter();
+        assert!(
+            after
+                .filter_map(|it| it.split(' ').next())
+                .eq(CRASHES.iter().copied())
         );
     }
 }

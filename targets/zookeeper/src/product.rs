@@ -191,7 +191,8 @@ mod tests {
     fn a_stale_read_after_sync_needs_a_replaced_leader() {
         let ensemble = service(true, 3);
         let after = &ensemble.explanations()[0].after;
-        assert!(after.contains(&"pause".to_owned()) && !after.contains(&"kill".to_owned()));
+        let has = |kind| after.iter().any(|it| it.split(' ').next() == Some(kind));
+        assert!(has("pause") && !has("kill"), "{after:?}");
         assert_eq!(service(true, 1).explanations(), []);
     }
 }

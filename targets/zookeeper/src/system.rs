@@ -51,7 +51,8 @@ log4j.appender.out.layout.ConversionPattern=%d{ISO8601} %p %c{1} - %m%n
 /// script also limits the interval between the server's election messages to one second. ZooKeeper's default limit is a minute.
 const RUN: &str = r#"
 home=$1
-mkdir -p "$home/data" && echo "$2" >"$home/data/myid" || exit 1
+mkdir -p "$home/data" || exit 1
+grep -qsx "$2" "$home/data/myid" || { echo "$2" >"$home/data/myid" && sync -d "$home/data/myid"; } || exit 1
 shift 2
 exec java -Xmx256m -XX:+UseSerialGC -XX:-UsePerfData -cp "$home:$jars" -Dzookeeper.fastleader.maxNotificationInterval=1000 \
   -Dorg.slf4j.simpleLogger.showDateTime=true "-Dorg.slf4j.simpleLogger.dateTimeFormat=yyyy-MM-dd'T'HH:mm:ss.SSSXXX" \

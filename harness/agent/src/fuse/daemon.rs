@@ -1,8 +1,10 @@
 //! The process that serves the FUSE filesystem over one directory, and answers the requests of `control`.
 
 use std::{
+    ffi::CString,
+    fs::File,
     io,
-    os::{fd::AsFd, unix::net::UnixListener},
+    os::{fd::AsRawFd, unix::net::UnixListener},
     sync::{
         Arc, Weak,
         atomic::{AtomicBool, Ordering},
@@ -12,10 +14,10 @@ use std::{
     time::Duration,
 };
 
-use fuser::{Config, INodeNo, MountOption, Notifier, Session, SessionACL};
+use fuser::{Config, INodeNo, Notifier, Session, SessionACL};
 use rustix::{
     fs::{Mode, OFlags},
-    mount::{UnmountFlags, unmount},
+    mount::{MountFlags, UnmountFlags, mount, unmount},
     process::{Resource, Rlimit, getrlimit, setrlimit, setsid, umask},
 };
 
@@ -80,15 +82,27 @@ impl Daemon {
         let top = rustix::fs::open(&self.place.dir, flags, Mode::empty())?;
         let (stale, to_drop) = mpsc::channel();
         let state = Arc::new(State::new(top, self.terms, self.faults.clone(), stale)?);
+        // If fuser made the mount, it would unmount the directory when the session ends, whatever is mounted there by then.
+        let device = File::options().read(true).write(true).open("/dev/fuse")?;
+        let fd = device.as_raw_fd();
+        let options =
+            format!("fd={fd},rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other");
+        let flags = MountFlags::NOSUID | MountFlags::NODEV | MountFlags::NOATIME;
+        mount(
+            SOURCE,
+            &self.place.dir,
+            "fuse",
+            flags,
+            CString::new(options)?.as_c_str(),
+        )?;
         let mut config = Config::default();
-        config.mount_options = vec![
-            MountOption::FSName(SOURCE.into()),
-            MountOption::DefaultPermissions,
-            MountOption::NoAtime,
-        ];
-        config.acl = SessionACL::All;
         config.n_threads = Some(THREADS);
-        let session = Session::new(Fuse::new(state.clone()), &self.place.dir, &config)?;
+        let session = Session::from_fd(
+            Fuse::new(state.clone()),
+            device.into(),
+            SessionACL::All,
+            config,
+        )?;
         let (kernel, is_replaced) = (session.notifier(), Arc::new(AtomicBool::new(false)));
         let (tended, notifier) = (Arc::downgrade(&state), session.notifier());
         std::thread::spawn(move || tend(&tended, &to_drop, &notifier));
@@ -130,7 +144,7 @@ impl Daemon {
             Request::Journal if self.terms.is_real => {}
             Request::Journal => state.names.keep(),
             Request::WriteBack if self.terms.is_real => {
-                rustix::fs::syncfs(std::fs::File::open(by_descriptor(top.at()))?.as_fd())?;
+                rustix::fs::syncfs(File::open(by_descriptor(top.at()))?)?;
             }
             Request::WriteBack => state.write_all_back()?,
             Request::Fail(rule) => {

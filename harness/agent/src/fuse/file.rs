@@ -14,7 +14,7 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 
-use rand::Rng;
+use rand::{Rng, RngExt};
 use rustix::{
     fd::{AsFd, BorrowedFd},
     fs::{self, OFlags, Timespec, Timestamps, UTIME_OMIT},
@@ -23,7 +23,7 @@ use rustix::{
 use super::{
     image::{Change, Image, Pending},
     nodes::by_descriptor,
-    survival::{Survive, survivors},
+    survival::{self, Survive, survivors},
 };
 
 /// The size of a page of the kernel's cache, and of a block of the disk.
@@ -77,6 +77,8 @@ pub(super) struct Loss {
     pub(super) kept: u64,
     /// Whether a sync had failed, and writes were given up.
     pub(super) forgotten: bool,
+    /// The number of bytes that a truncation had cut off, and that are back.
+    pub(super) uncovered: u64,
 }
 
 impl Content {
@@ -195,24 +197,62 @@ impl Content {
         let writes = self.unsynced().iter().filter(|one| !one.is_size());
         let writes = Vec::from_iter(writes.map(|one| one.change.clone()));
         let kept = survivors(&writes, how, rng);
+        // XFS fills the rest of the last block with zeros before it truncates a file.
+        for one in self.unsynced().iter().filter(|_| how == Survive::Any) {
+            if let Change::Resize { to } = one.change
+                && rng.random()
+            {
+                zero(&self.disk, to, to.next_multiple_of(PAGE) - to)?;
+            }
+        }
         for change in &kept {
             apply(&self.disk, change)?;
+        }
+        let ends = writes.iter().filter_map(|write| Some(write.written()?.end));
+        let short = self.disk.metadata()?.len();
+        let size = survival::size(short, ends.max().unwrap_or(0), how, rng);
+        if size > short {
+            self.disk.set_len(size)?;
         }
         let mut whole = kept.iter().peekable();
         let is_lost = |one: &&Pending| whole.next_if_eq(&&one.change).is_none();
         let kept_bytes = kept.iter().map(Change::bytes).sum();
         let loss = Loss {
-            sizes: (self.size(), self.disk.metadata()?.len()),
+            sizes: (self.size(), size),
             lost: self.unsynced().iter().filter(is_lost).cloned().collect(),
             bytes: self.held.own - kept_bytes,
             kept: kept_bytes,
             forgotten: self.image.has_forgotten(),
+            uncovered: 0,
         };
         self.image = Image::new(loss.sizes.1);
         (self.changed, self.evicts) = (None, false);
         self.awaited.clear();
         self.count();
         Ok(loss)
+    }
+
+    /// Returns what the disk has between this offset and the end of its block.
+    pub(super) fn tail(&self, at: u64) -> io::Result<Vec<u8>> {
+        let mut tail = vec![0; (at.next_multiple_of(PAGE) - at) as usize];
+        read_at(&self.disk, at, &mut tail).map(|()| tail)
+    }
+
+    /// Puts bytes that were cut off back on the disk, where the file has nothing but zeros now. Returns how many they are.
+    pub(super) fn uncover(&mut self, at: u64, old: &[u8]) -> io::Result<u64> {
+        let (mut tail, mut count) = (self.tail(at)?, 0);
+        tail.truncate(self.size().saturating_sub(at) as usize);
+        for (now, old) in tail
+            .iter_mut()
+            .zip(old)
+            .filter(|(now, old)| **now == 0 && **old != 0)
+        {
+            (*now, count) = (*old, count + 1);
+        }
+        if count > 0 {
+            self.disk.write_all_at(&tail, at)?;
+        }
+        Ok(count)
     }
 
     fn count(&mut self) {

@@ -139,14 +139,6 @@ impl Fuse {
         Ok((node, attributes))
     }
 
-    /// Syncs a file, unless a trap refuses it.
-    fn sync(&self, req: &Request, node: &Node, scope: Scope) -> io::Result<()> {
-        match self.pass(req, Step::Sync, node) {
-            Ok(()) => self.state.sync(node, scope),
-            Err(blow) => Err(self.state.fail_sync(node, blow)),
-        }
-    }
-
     fn opened(&self, node: &Node, flags: OpenFlags) -> io::Result<()> {
         self.state.with_content(node, |content| {
             if flags.acc_mode() != OpenAccMode::O_RDONLY {
@@ -234,7 +226,7 @@ impl Filesystem for Fuse {
         // If the kernel does not support an option, the filesystem works without it.
         let _ = config.set_max_write(WRITE);
         let _ = config.add_capabilities(InitFlags::FUSE_PARALLEL_DIROPS);
-        let _ = config.add_capabilities(InitFlags::FUSE_ASYNC_DIO);
+        // FUSE_ASYNC_DIO is left out, because the kernel would then send no request to sync after a write with O_DIRECT and O_DSYNC.
         Ok(())
     }
 
@@ -503,18 +495,16 @@ impl Filesystem for Fuse {
                 Manner::Cached
             };
             self.state.change(&node, change, manner)?;
-            let bytes = offset..offset + data.len() as u64;
-            match (has(flags, OFlags::SYNC | OFlags::DSYNC), direct) {
-                (false, _) => Ok(()),
-                // The kernel sends no request to sync after an asynchronous write.
-                (true, true) => self.sync(req, &node, Scope::Bytes(bytes)),
-                // The kernel's request to sync follows, but does not say which bytes it is for.
-                (true, false) => self.state.with_content(&node, |content| {
-                    let all = content.awaited.entry(req.pid()).or_insert(bytes.clone());
-                    *all = all.start.min(bytes.start)..all.end.max(bytes.end);
-                    Ok(())
-                }),
+            if !has(flags, OFlags::SYNC | OFlags::DSYNC) {
+                return Ok(());
             }
+            // The kernel's request to sync follows, but does not say which bytes it is for.
+            let end = offset + data.len() as u64;
+            self.state.with_content(&node, |content| {
+                let all = content.awaited.entry(req.pid()).or_insert(offset..end);
+                *all = all.start.min(offset)..all.end.max(end);
+                Ok(())
+            })
         });
         match written {
             Ok(()) => reply.written(data.len() as u32),
@@ -545,7 +535,10 @@ impl Filesystem for Fuse {
                 .as_mut()
                 .and_then(|it| it.awaited.remove(&req.pid()));
             let whole = if data { Scope::Data } else { Scope::All };
-            self.sync(req, &node, awaited.map_or(whole, Scope::Bytes))
+            match self.pass(req, Step::Sync, &node) {
+                Ok(()) => self.state.sync(&node, awaited.map_or(whole, Scope::Bytes)),
+                Err(blow) => Err(self.state.fail_sync(&node, blow)),
+            }
         });
         reply_empty(synced, reply);
     }

@@ -6,11 +6,12 @@ use std::{
 };
 
 use fuser::{INodeNo, Notifier};
-use rand::SeedableRng;
+use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg64;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    file::Content,
     image::Pending,
     nodes::Node,
     past::Past,
@@ -96,16 +97,27 @@ impl State {
         outage: Outage,
         lost: &mut Lost,
     ) -> io::Result<Option<Line>> {
-        let mut content = node.content();
-        let Some(content) = content.as_mut().filter(|it| !it.is_clean()) else {
+        let cut_off = std::mem::take(&mut node.past().cut_off);
+        if cut_off.is_empty() && node.content().as_ref().is_none_or(Content::is_clean) {
             return Ok(None);
-        };
-        if outage.names.is_none() {
-            content.settle(Pending::is_size)?;
         }
         // Each file has its own random numbers, so that its losses do not depend on the number of other files.
-        let seed = outage.seed ^ node.id.wrapping_mul(0x9E37_79B9_7F4A_7C15);
-        let loss = content.lose(outage.survive, &mut Pcg64::seed_from_u64(seed))?;
+        let rng =
+            &mut Pcg64::seed_from_u64(outage.seed ^ node.id.wrapping_mul(0x9E37_79B9_7F4A_7C15));
+        let loss = self.with_content(node, |content| {
+            content.writable(node.at())?;
+            if outage.names.is_none() {
+                content.settle(Pending::is_size)?;
+            }
+            let mut loss = content.lose(outage.survive, rng)?;
+            for (at, old) in cut_off
+                .iter()
+                .filter(|_| outage.survive == Survive::Any && rng.random())
+            {
+                loss.uncovered += content.uncover(*at, old)?;
+            }
+            Ok(loss)
+        })?;
         let past = std::mem::replace(&mut *node.past(), Past::of_size(loss.sizes.1));
         lost.files += 1;
         lost.changes += loss.lost.len() as u64;

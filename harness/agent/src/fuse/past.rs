@@ -19,6 +19,9 @@ pub(super) struct Past {
     pub(super) synced: Option<Instant>,
     pub(super) renamed: Option<Instant>,
     pub(super) truncated: Option<Instant>,
+    /// The bytes that a truncation has cut off within a block, with their offsets, until that block is synced. XFS overwrites them only
+    /// in its cache, so they can come back if the file grows again.
+    pub(super) cut_off: Vec<(u64, Vec<u8>)>,
 }
 
 /// Returns the blocks that these bytes touch.
@@ -51,11 +54,22 @@ impl Past {
         lacks(&self.written, bytes)
     }
 
+    /// Notes that the blocks with these bytes are on the disk as processes see them.
+    pub(super) fn flushed(&mut self, bytes: &Range<u64>) {
+        (self.cut_off).retain(|(at, _)| !touched(bytes).contains(&(at / PAGE)));
+    }
+
     /// Notes that these bytes have space.
     pub(super) fn reserve(&mut self, bytes: &Range<u64>) {
         if !bytes.is_empty() {
             self.reserved.insert(touched(bytes));
         }
+    }
+
+    /// Notes that a truncation has cut off these bytes. Of a file that is truncated often, only the last few count.
+    pub(super) fn cut(&mut self, at: u64, bytes: Vec<u8>) {
+        self.cut_off.drain(..self.cut_off.len().saturating_sub(8));
+        self.cut_off.push((at, bytes));
     }
 
     /// Notes a change to a file of this size.

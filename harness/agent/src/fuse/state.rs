@@ -193,6 +193,13 @@ impl State {
             if change == (Change::Resize { to: size }) {
                 return Ok(false);
             }
+            match (&change, &written) {
+                (Change::Resize { to }, _) if *to < size && to % PAGE > 0 => {
+                    past.cut(*to, content.tail(*to)?)
+                }
+                (_, Some(bytes)) if direct => past.flushed(bytes),
+                _ => {}
+            }
             content.change(Pending {
                 change,
                 at: Instant::now(),
@@ -231,6 +238,10 @@ impl State {
             Ok((last, content.disk()?))
         })?;
         node.past().synced = Some(Instant::now());
+        node.past().flushed(match &scope {
+            Scope::Bytes(bytes) => bytes,
+            Scope::All | Scope::Data => &(0..u64::MAX),
+        });
         if !node.is_ours {
             self.commit(last.max(self.names.last_of(node, scope != Scope::All)))?;
         }
@@ -291,6 +302,13 @@ impl State {
         let mut last = now.checked_sub(COMMIT);
         for node in self.nodes.all() {
             last = last.max(settle(&node, is_old)?);
+            let mut past = node.past();
+            if past
+                .truncated
+                .is_some_and(|at| now.duration_since(at) >= self.terms.age)
+            {
+                past.cut_off.clear();
+            }
         }
         match self.uncommitted().first() {
             Some(first) if Some(*first) <= last => self.commit(last),
@@ -302,6 +320,7 @@ impl State {
     pub(super) fn write_all_back(&self) -> io::Result<()> {
         for node in self.nodes.all() {
             settle(&node, |_| true)?;
+            node.past().cut_off.clear();
         }
         self.commit(Some(Instant::now()))?;
         self.let_go();

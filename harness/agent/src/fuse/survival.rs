@@ -5,7 +5,7 @@
 use rand::{Rng, RngExt};
 use serde::{Deserialize, Serialize};
 
-use super::image::Change;
+use super::{file::PAGE, image::Change};
 
 /// The number of bytes that a disk writes completely or not at all.
 const SECTOR: u64 = 512;
@@ -41,6 +41,20 @@ pub(super) fn survivors(log: &[Change], how: Survive, rng: &mut impl Rng) -> Vec
             kept.retain(|_| rng.random_bool(0.5));
             kept
         }
+    }
+}
+
+/// Returns the size of a file that has `kept` bytes after its surviving writes, and had `seen` at most. ext4 can record a size before
+/// the data is there, so that the file ends with zeros.
+pub(super) fn size(kept: u64, seen: u64, how: Survive, rng: &mut impl Rng) -> u64 {
+    if matches!(how, Survive::None | Survive::Prefix) || seen <= kept {
+        return kept;
+    }
+    match rng.random_range(0..8) {
+        0 => seen,
+        1 => kept.next_multiple_of(PAGE).min(seen),
+        2 => rng.random_range(kept..seen),
+        _ => kept,
     }
 }
 
@@ -112,6 +126,21 @@ mod tests {
         for kept in [&log[..0], &log[..1], &log[1..], &log[..]] {
             assert!(all.iter().any(|k| k == kept), "{kept:?}");
         }
+    }
+
+    #[test]
+    fn only_a_torn_or_arbitrary_loss_can_leave_a_size_without_its_data() {
+        let sizes = |how| {
+            let each = (0..200).map(|seed| size(100, 9000, how, &mut Pcg64::seed_from_u64(seed)));
+            each.collect::<std::collections::BTreeSet<_>>()
+        };
+        assert_eq!(
+            [Survive::None, Survive::Prefix].map(sizes),
+            [[100].into(), [100].into()]
+        );
+        let torn = sizes(Survive::Torn);
+        assert_eq!((torn.first(), torn.last()), (Some(&100), Some(&9000)));
+        assert!(torn.contains(&PAGE) && torn.len() > 3);
     }
 
     #[test]

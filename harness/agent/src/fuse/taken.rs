@@ -118,6 +118,10 @@ pub(super) fn of_file(path: &str, loss: &Loss, past: &Past) -> Option<Line> {
         loss.forgotten
             .then(|| "lost the writes of a sync that had failed".to_owned()),
     );
+    parts.extend(
+        (loss.uncovered > 0)
+            .then(|| format!("{} that were truncated are back", bytes(loss.uncovered))),
+    );
     if parts.is_empty() {
         return None;
     }
@@ -195,6 +199,7 @@ mod tests {
             lost: vec![write],
             kept: 0,
             forgotten: false,
+            uncovered: 0,
         };
         let text = of_file("f", &loss, past).unwrap().1;
         let words = Vec::from_iter(text.split(' '));

@@ -1,7 +1,8 @@
 //! Tests the simulated disk against the kernel. The same random calls are made on ext4 and XFS in images and on the simulated disk, and the
 //! power is cut. Each state that a real filesystem has left must be one that the simulated disk can leave.
 //!
-//! The simulated disk keeps some first part of its journal, and any sectors of the unsynced writes. So the calls are repeated there for each
+//! The simulated disk keeps some first part of its journal, any sectors of the unsynced writes, and a size that these
+//! have given to a file. The bytes that a truncation has cut off within a block are lost or kept like a write of zeros. So the calls are repeated there for each
 //! length of that part, and all unsynced writes are lost. The real state must be one of these, apart from later writes that have survived.
 
 use std::{
@@ -163,12 +164,19 @@ fn fits(real: &[u8], least: &[u8], calls: &Calls, writes: &BTreeMap<u8, Range<u6
         let mut later = writes
             .range(durable + 1..)
             .filter(|(_, bytes)| bytes.contains(&(at as u64)));
-        *byte == durable || later.any(|(own, _)| *byte == if is_hole(*own) { 0 } else { *own })
+        let is_cut = |((_, call), own): (&(&str, Call), u8)| {
+            let is_here = matches!(call, Call::Resize(to) if (*to..to.next_multiple_of(PAGE)).contains(&(at as u64)));
+            is_here && (*byte == 0 || durable == 0) && durable.max(*byte) < own
+        };
+        *byte == durable
+            || calls.iter().zip(FIRST + 1..).any(is_cut)
+            || later.any(|(own, _)| *byte == if is_hole(*own) { 0 } else { *own })
     };
-    // Only a write that has survived makes a file longer.
-    let ends_well =
-        real.len() == least.len() || real.len() > least.len() && real.last() != Some(&0);
-    ends_well && real.iter().enumerate().all(byte_fits)
+    let longest = writes
+        .values()
+        .map(|bytes| bytes.end as usize)
+        .fold(least.len(), usize::max);
+    (least.len()..=longest).contains(&real.len()) && real.iter().enumerate().all(byte_fits)
 }
 
 /// Writes a state briefly: each run of equal bytes, with its length.
@@ -244,13 +252,37 @@ fn the_model_allows_what_ext4_and_xfs_leave() {
 }
 
 #[test]
+#[ignore = "needs root and /dev/fuse"]
+fn the_model_can_leave_a_size_without_data_and_bytes_that_were_cut_off() {
+    let space = Space::mounted(&[]);
+    let calls = vec![
+        ("a", Call::Append(2000)),
+        ("b", Call::Resize(6000)),
+        ("b", Call::Write(OFlags::DSYNC, 15000..16000)),
+    ];
+    let left = |seed: u64| {
+        runs(
+            &outcome(
+                &space,
+                &calls,
+                &["--survive=any", &format!("--seed={seed}")],
+            )
+            .state,
+        )
+    };
+    for wanted in ["a: 9000×1 2000×0;", "b: 8192×1 6808×0 1000×4;"] {
+        assert!((0..300).any(|seed| left(seed).contains(wanted)), "{wanted}");
+    }
+}
+
+#[test]
 fn a_state_fits_only_if_it_has_all_that_is_durable() {
     let write = |bytes| ("a", Call::Write(OFlags::empty(), bytes));
     let calls = vec![write(0..2), write(1..4)];
     let writes = BTreeMap::from([(2, 0..2), (3, 1..4)]);
     let fits = |real: &[u8]| fits(real, &[2, 2, 1], &calls, &writes);
     assert!(fits(&[2, 2, 1]) && fits(&[2, 2, 3, 3]));
-    assert!(!fits(&[1, 2, 1]) && !fits(&[2, 2]) && !fits(&[3, 2, 1]) && !fits(&[2, 2, 1, 0]));
+    assert!(!fits(&[1, 2, 1]) && !fits(&[2, 2]) && !fits(&[3, 2, 1]) && !fits(&[2, 2, 1, 0, 0]));
 }
 
 mod nightly {

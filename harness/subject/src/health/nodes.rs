@@ -173,7 +173,13 @@ impl Outcome {
             return false;
         };
         let node = &last.exit.node;
-        if let Some(why) = excuses.for_end(Excused::Outage, last) {
+        // A fault cannot have caused a refusal that began before it, with the same words.
+        let is_older = series.len() > 1
+            && first.exit.when == Circumstance::Starting
+            && !last.said.quoted.is_empty()
+            && first.said.is_like(&last.said)
+            && excuses.for_exit(first).is_none();
+        if let Some(why) = excuses.for_end(Excused::Outage, last).filter(|_| !is_older) {
             self.excuse(node, "does not start", why);
             return true;
         }

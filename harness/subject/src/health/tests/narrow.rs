@@ -238,3 +238,20 @@ fn the_copy_with_the_smaller_position_lags_also_if_positions_are_hexadecimal() {
         assert_eq!(lags, ["n1"], "{old}");
     }
 }
+
+#[test]
+fn damage_excuses_no_refusal_to_start_that_began_before_it() {
+    let refused_at = |second, words| {
+        let refusal = |second, words| exit("n1", second, Circumstance::Starting, "1", words);
+        let entries = vec![
+            allows(Excused::Outage, Lasts::Run),
+            refusal(second, words),
+            refusal(61, "no snapshot"),
+            recovery(&["n1"], None),
+        ];
+        codes(&judged(terms(), "corrupt", entries, ""))
+    };
+    assert_eq!(refused_at(5, "no snapshot"), ["no-restart"]);
+    assert_eq!(refused_at(13, "no snapshot"), ["!excused"]);
+    assert_eq!(refused_at(5, "port in use"), ["!excused"]);
+}
