@@ -591,7 +591,9 @@ mod tests {
             // Not every system runs on three nodes.
             let mut sizes = [3, 2, 1].into_iter().map(|size| &nodes[..size]);
             let start = |nodes: &[Node]| target.service(&options, nodes.to_vec());
-            let nodes = sizes.find(|nodes| start(nodes).is_ok()).unwrap();
+            let nodes = sizes
+                .find(|nodes| matches!(start(nodes), Some(Ok(_))))
+                .unwrap();
             let started = start(nodes).unwrap();
             let mut started = started.unwrap().failings();
             started.excuses.retain(|it| !it.why.starts_with("schism "));

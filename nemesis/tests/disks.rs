@@ -111,7 +111,7 @@ fn a_power_loss_kills_drops_unsynced_data_in_every_directory_and_restarts() {
             &apply.argv[apply.argv.len() - 2..],
             ["/data/a b", "/data/wal"]
         );
-        assert_eq!(undo.argv, ["db", "--serve"]);
+        assert!(undo.argv.contains(&"db --serve".to_owned()), "{undo:?}");
         assert_eq!(
             (action.probe.role, &action.probe.during),
             (Role::State, &Expect::Prints("gone".into()))

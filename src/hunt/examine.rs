@@ -16,7 +16,6 @@ use crate::{
     publish::{bug, rate::Rate},
     repeat::{
         outcome::{Outcome, Symptom},
-        recipe::recipe,
         replay::{Replay, Tried},
         shrink::{Best, Search, Stop, discard},
     },
@@ -108,10 +107,10 @@ pub(super) fn examine(
         });
     let learned = bug::Learned {
         rate: Some(rate),
-        recipe: Some(recipe(&replay, &bug::recipe_file(&dir))?),
+        recipe: Some(replay.recipe(&bug::recipe_file(&dir))?),
         trials: trials.clone().unwrap_or_default().0,
     };
-    let recipe = recipe(&replay, &dir.path().join(DEFAULT_FILE))?;
+    let recipe = replay.recipe(&dir.path().join(DEFAULT_FILE))?;
     dir.write_text(DEFAULT_FILE, &recipe)?;
     bug::rewrite(&dir, number, learned, terminal)?;
     let mut moments = replay.moments()?;

@@ -23,9 +23,8 @@ use super::{fault_words, rate::Rate, rejudge};
 use crate::{
     config::{Config, Layers, NodeSource},
     output::terminal::Terminal,
-    recorded::{remains, server_settings},
+    recorded::{recipe, remains, server_settings},
     registry,
-    repeat::{recipe::recipe, replay::Replay},
 };
 
 /// The file name of the bug report.
@@ -156,8 +155,10 @@ fn recipe_of(dir: &RunDir, report: &Report, layers: &Layers, config: &Config) ->
     let file = recipe_file(dir);
     let is_script = matches!(config.schedule.arrangement, Arrangement::Script(_));
     if (injected.len() <= LINES || is_script) && dir.path().join(LEDGER).exists() {
-        let replay = Replay::of_record(dir, &report.meta, layers.clone());
-        return recipe(&replay.ok()?, &file).ok();
+        let layers = recipe::scripted(dir, &report.meta, layers.clone()).ok()?;
+        if let Arrangement::Script(lines) = layers.config().ok()?.schedule.arrangement {
+            return recipe::text(&layers, &lines, &file).ok();
+        }
     }
     let mut changed = layers.for_file(&file).changed();
     let mut kinds = config.faults.clone();

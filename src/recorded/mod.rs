@@ -4,6 +4,7 @@ pub(crate) mod adapter_copy;
 mod adapter_files;
 pub(crate) mod explained;
 pub(crate) mod logs;
+pub(crate) mod recipe;
 pub(crate) mod remains;
 pub(crate) mod server_settings;
 pub(crate) mod tested_adapters;

@@ -8,10 +8,10 @@ use std::{
 };
 
 use files::secrets::BLOT;
-use history::{Nanos, fault::FaultEvent};
+use history::Nanos;
 use nemesis::{Arrangement, Cue, Filesystem, Kind, Line, Time, Trigger};
 use reports::{
-    RunMeta, VerdictFile,
+    VerdictFile,
     across::Ending,
     escape::{VALUE, inert},
 };
@@ -20,7 +20,7 @@ use serde_yaml::Value;
 use subject::{
     exit::{Exit, Failure},
     health::Health,
-    record::{FAULTS, LEDGER, Record},
+    record::Record,
 };
 
 use super::{
@@ -35,14 +35,11 @@ use crate::{
     output::terminal::Terminal,
     process::signals::Signals,
     publish::rejudge,
+    recorded::recipe::{self, awaited_until},
 };
 
 /// The origin that is recorded for each configuration value that `schism shrink` sets.
 const SHRINK: Origin = Origin::Flag("schism shrink");
-/// The origin that is recorded for each value that comes from the record of the repeated run.
-const RECORD: Origin = Origin::Flag("the run's record");
-/// How long a repeated run goes on after the last thing that it must do.
-const MARGIN: Duration = Duration::from_secs(1);
 
 /// A run to be repeated.
 #[derive(Clone)]
@@ -172,53 +169,14 @@ impl Replay {
         });
         let codes = counted.iter().map(|view| view.finding.code.clone());
         Ok(Self {
+            name: dir.id(),
+            seed: execute::choose(layers.config()?.run.seed)?,
+            layers: recipe::scripted(&dir, meta, layers)?,
             wanted: Wanted::new(codes, marks.collect()),
             seen: counted.first().map(|v| (v.finding.from, v.finding.until)),
-            ..Self::of_record(&dir, meta, layers)?
-        })
-    }
-
-    /// Prepares to repeat the faults of a run with this configuration, for any violation.
-    pub(crate) fn of_record(dir: &RunDir, meta: &RunMeta, layers: Layers) -> Result<Self, Failure> {
-        let config = layers.config()?;
-        let mut replay = Self {
-            name: dir.id(),
-            layers,
-            seed: execute::choose(config.run.seed)?,
-            wanted: Wanted::default(),
-            seen: None,
             home: dir.path().join("shrunk.yaml"),
             fast: false,
-        };
-        let ledger = dir.path().join(LEDGER);
-        let lines = match ledger.exists() {
-            true => nemesis::script(&ledger, &steps(dir)?)?,
-            false => Vec::new(),
-        };
-        // Keep only the faults that began before the planned end of the run, because no line of a script may begin later.
-        let within = |line: &Line| line.at.is_some_and(|at| at < config.run.time);
-        let lines: Vec<Line> = lines.into_iter().filter(within).collect();
-        let mut time = config.run.time.0;
-        // A search ends at the first broken node, often long before its planned end.
-        if let (Arrangement::Search(_), Some(worked)) =
-            (&config.schedule.arrangement, meta.phases.workload)
-        {
-            time = time.min(Duration::from_secs(
-                worked.until.since(Nanos(0)).as_secs() + 1,
-            ));
-            time = lines
-                .iter()
-                .filter_map(|line| line.at)
-                .fold(time, |time, at| time.max(at.0 + MARGIN));
-        }
-        time = time.max(awaited_until(&lines));
-        replay.set_script(lines)?;
-        if time != config.run.time.0 {
-            replay
-                .layers
-                .set("run.time", Time(time).to_string().into(), RECORD)?;
-        }
-        Ok(replay)
+        })
     }
 
     /// Returns the configuration that each try uses.
@@ -245,9 +203,7 @@ impl Replay {
 
     /// Sets the script of faults, and removes all other faults.
     pub(crate) fn set_script(&mut self, lines: Vec<Line>) -> Result<(), Failure> {
-        let lines = serde_yaml::to_value(&lines).map_err(|e| Failure::usage(e.to_string()))?;
-        let schedule = Value::Mapping([(Value::from("script"), lines)].into_iter().collect());
-        self.layers.set("schedule", schedule, RECORD)
+        recipe::set_script(&mut self.layers, &lines)
     }
 
     /// Sets a value of the configuration.
@@ -305,6 +261,13 @@ impl Replay {
     /// Formats the configuration and the seed as a file for `schism run`.
     pub(crate) fn to_yaml(&self) -> String {
         self.layers.to_yaml(&execute::seed_text(self.seed))
+    }
+
+    /// Formats the run as a short configuration, whose paths are relative to `file`.
+    pub(crate) fn recipe(&self, file: &Path) -> Result<String, Failure> {
+        let mut layers = self.layers.clone();
+        layers.set("run.seed", execute::seed_text(self.seed).into(), SHRINK)?;
+        Ok(recipe::text(&layers, &self.script()?, file)? + &self.wanted.comments())
     }
 
     /// Writes the configuration and the seed to a file for `schism run`.
@@ -375,19 +338,6 @@ fn unlike(mark: Option<&Mark>) -> String {
         Some(it) if it.documented == Some(true) => ", which is documented behaviour".to_owned(),
         _ => String::new(),
     }
-}
-
-/// Returns the time by which each fault that waits for a moment has ended, even if the moment comes late.
-fn awaited_until(lines: &[Line]) -> Duration {
-    let ends = lines.iter().filter_map(|line| {
-        let within = line.on.and_then(Trigger::cue)?.within().unwrap_or_default();
-        Some(line.at.unwrap_or_default().0 + within.0 + line.lasting?.max + MARGIN)
-    });
-    Duration::from_secs(ends.max().unwrap_or_default().as_secs_f64().ceil() as u64)
-}
-
-fn steps(dir: &RunDir) -> Result<Vec<FaultEvent>, Failure> {
-    subject::record::fault_events(&dir.path().join(FAULTS))
 }
 
 /// Formats a script of faults for people, one fault per line.

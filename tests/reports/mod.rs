@@ -74,7 +74,13 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
     let values = |yaml: &str| serde_yaml::from_str::<Value>(yaml).expect("YAML");
     let (shown, recorded) = (values(&shown), values(&text(&meta["config"])));
     for (key, value) in recorded.as_object().expect("a map") {
-        assert_eq!(&shown[key], value, "{key}");
+        // A later version may have more keys in a section.
+        match value.as_object() {
+            Some(section) => section
+                .iter()
+                .for_each(|(name, value)| assert_eq!(&shown[key][name], value, "{key}.{name}")),
+            None => assert_eq!(&shown[key], value, "{key}"),
+        }
     }
 }
 

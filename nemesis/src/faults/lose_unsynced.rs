@@ -34,6 +34,14 @@ for dir in "$@"; do
 done
 "#;
 
+/// Removes the test files, in case the fault was cut short, and runs the command `$2` to start the process.
+const UNDO: &str = r#"
+mark=$1 start=$2
+shift 2
+for dir in "$@"; do rm -f "$dir/.schism-$mark.synced" "$dir/.schism-$mark.unsynced"; done
+exec /bin/sh -c "$start"
+"#;
+
 /// A fault that loses unsynced data.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -155,11 +163,15 @@ fn strike(
     let lose = Command::new(lose.into_iter().chain(names).chain(["--mark", &mark])).root();
     let (kill, start) = (processes.kill(node), processes.start(node));
     let root = same_login(&[&lose, &kill, &start])?;
-    let words = [line(&kill)?, line(&lose)?, TELLS.to_owned()];
-    let apply = Command {
-        root,
-        ..Command::script(APPLY, words.into_iter().chain(directories.clone()))
+    let script = |text: &str, words: &[&str]| {
+        let words = words.iter().map(|w| (*w).to_owned());
+        Command {
+            root,
+            ..Command::script(text, words.chain(directories.clone()))
+        }
     };
+    let apply = script(APPLY, &[&line(&kill)?, &line(&lose)?, TELLS]);
+    let undo = script(UNDO, &[&mark, &line(&start)?]);
     let seen = [helper, "node", "fuse", "lost", &mark].map(str::to_owned);
     let seen = Command::new(seen.into_iter().chain(directories))
         .root()
@@ -167,7 +179,9 @@ fn strike(
     let action = Action {
         node: node.name.clone(),
         apply: apply.deadline(kill.deadline + Duration::from_secs(30)),
-        undo: start,
+        undo: undo
+            .idempotent()
+            .deadline(start.deadline + Duration::from_secs(5)),
         probe: process::state(processes, node, Expect::Prints("gone".into())),
     };
     Ok((action, effect(node, seen, some(), Expect::Anything)))

@@ -32,7 +32,9 @@ pub(super) fn find_stamp(text: &str) -> Option<(i64, &str)> {
     let of_form = |(skip, form): (usize, &str)| {
         let text = text.splitn(skip + 1, ' ').nth(skip)?;
         let (when, rest) = NaiveDateTime::parse_and_remainder(text, form).ok()?;
-        Some((when.and_utc().timestamp_nanos_opt()?, rest))
+        // For chrono, a space in the form may stand for none.
+        let is_spaced = text[..text.len() - rest.len()].contains(' ');
+        is_spaced.then_some((when.and_utc().timestamp_nanos_opt()?, rest))
     };
     find_standard(text).or_else(|| FORMS.into_iter().find_map(of_form))
 }

@@ -292,7 +292,11 @@ fn run(deed: Deed) -> Result<Option<String>, Error> {
             )))
         }
         Deed::Lost { mark, dirs } => {
-            let shown = |dir: &&PathBuf| Place::of(dir).is_ok_and(|it| it.receipt(&mark).exists());
+            let shown = |dir: &&PathBuf| {
+                Place::of(dir).is_ok_and(|it| {
+                    std::fs::read_to_string(it.receipt()).is_ok_and(|last| last == mark)
+                })
+            };
             Ok(Some(dirs.iter().filter(shown).count().to_string()))
         }
         Deed::Remains { dir, most } => {

@@ -89,9 +89,9 @@ impl Place {
         self.home.join("owner")
     }
 
-    /// Returns the file that says that a power failure with this name has had its effect.
-    pub(super) fn receipt(&self, mark: &str) -> PathBuf {
-        self.home.join(format!("lost-{mark}"))
+    /// Returns the file that has the name of the last power failure whose effect was seen.
+    pub(super) fn receipt(&self) -> PathBuf {
+        self.home.join("lost")
     }
     /// Returns the file that says how many bytes of the directory are copied after each power failure.
     pub(super) fn keeps(&self) -> PathBuf {

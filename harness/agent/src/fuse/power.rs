@@ -53,7 +53,7 @@ pub(super) fn cut_and_check(place: &Place, outage: Outage, mark: &str) -> Result
     });
     if (is_real || kept == TEXT) && (left.is_empty() || !is_real && outage.survive != Survive::None)
     {
-        fs::write(place.receipt(mark), "").map_err(io_error("noting the power failure"))?;
+        fs::write(place.receipt(), mark).map_err(io_error("noting the power failure"))?;
     }
     let keeps = fs::read_to_string(place.keeps()).unwrap_or_default();
     if let Ok(most @ 1..) = keeps.parse() {

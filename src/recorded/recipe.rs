@@ -1,0 +1,144 @@
+//! Makes a configuration that repeats a recorded run, and writes it briefly: only what differs from the defaults, with one line for each
+//! section and for each fault.
+
+use std::{path::Path, time::Duration};
+
+use history::Nanos;
+use nemesis::{Arrangement, Line, Time, Trigger};
+use reports::{
+    RunMeta,
+    escape::{VALUE, inert},
+};
+use runner::store::RunDir;
+use serde_yaml::Value;
+use subject::{
+    exit::Failure,
+    record::{FAULTS, LEDGER, fault_events},
+};
+
+use crate::config::{Layers, Origin};
+
+/// The origin that is recorded for each value that comes from the record of the repeated run.
+const RECORD: Origin = Origin::Flag("the run's record");
+/// How long a repeated run goes on after the last thing that it must do.
+const MARGIN: Duration = Duration::from_secs(1);
+
+/// Returns the configuration of a run, with a script of the faults that it injected in place of its schedule.
+pub(crate) fn scripted(
+    dir: &RunDir,
+    meta: &RunMeta,
+    mut layers: Layers,
+) -> Result<Layers, Failure> {
+    let config = layers.config()?;
+    let ledger = dir.path().join(LEDGER);
+    let lines = match ledger.exists() {
+        true => nemesis::script(&ledger, &fault_events(&dir.path().join(FAULTS))?)?,
+        false => Vec::new(),
+    };
+    // Keep only the faults that began before the planned end of the run, because no line of a script may begin later.
+    let within = |line: &Line| line.at.is_some_and(|at| at < config.run.time);
+    let lines: Vec<Line> = lines.into_iter().filter(within).collect();
+    let mut time = config.run.time.0;
+    // A search ends at the first broken node, often long before its planned end.
+    if let (Arrangement::Search(_), Some(worked)) =
+        (&config.schedule.arrangement, meta.phases.workload)
+    {
+        time = time.min(Duration::from_secs(
+            worked.until.since(Nanos(0)).as_secs() + 1,
+        ));
+        time = lines
+            .iter()
+            .filter_map(|line| line.at)
+            .fold(time, |time, at| time.max(at.0 + MARGIN));
+    }
+    time = time.max(awaited_until(&lines));
+    set_script(&mut layers, &lines)?;
+    if time != config.run.time.0 {
+        layers.set("run.time", Time(time).to_string().into(), RECORD)?;
+    }
+    Ok(layers)
+}
+
+/// Sets the script of faults, and removes all other faults.
+pub(crate) fn set_script(layers: &mut Layers, lines: &[Line]) -> Result<(), Failure> {
+    let lines = serde_yaml::to_value(lines).map_err(|e| Failure::usage(e.to_string()))?;
+    let schedule = Value::Mapping([(Value::from("script"), lines)].into_iter().collect());
+    layers.set("schedule", schedule, RECORD)
+}
+
+/// Returns the time by which each fault that waits for a moment has ended, even if the moment comes late.
+pub(crate) fn awaited_until(lines: &[Line]) -> Duration {
+    let ends = lines.iter().filter_map(|line| {
+        let within = line.on.and_then(Trigger::cue)?.within().unwrap_or_default();
+        Some(line.at.unwrap_or_default().0 + within.0 + line.lasting?.max + MARGIN)
+    });
+    Duration::from_secs(ends.max().unwrap_or_default().as_secs_f64().ceil() as u64)
+}
+
+/// Formats a configuration whose script has these lines. Its paths are relative to `file`.
+pub(crate) fn text(layers: &Layers, lines: &[Line], file: &Path) -> Result<String, Failure> {
+    let changed = layers.for_file(file).changed();
+    let mut text = String::new();
+    for (key, value) in changed.as_mapping().into_iter().flatten() {
+        if key != "faults" && key != "schedule" {
+            text.push_str(&format!("{}: {}\n", flow(key), flow(value)));
+        }
+    }
+    text.push_str(match lines.is_empty() {
+        true => "faults: none\n",
+        false => "schedule:\n  script:\n",
+    });
+    for line in lines {
+        let was = line
+            .was
+            .as_ref()
+            .map(|it| format!("  # {}", inert(it, VALUE)));
+        let line = serde_yaml::to_value(Line {
+            was: None,
+            ..line.clone()
+        });
+        let line = line.map_err(|e| Failure::usage(e.to_string()))?;
+        text.push_str(&format!(
+            "    - {}{}\n",
+            flow(&line),
+            was.unwrap_or_default()
+        ));
+    }
+    Ok(text)
+}
+
+/// Formats a value as YAML on one line.
+fn flow(value: &Value) -> String {
+    match value {
+        Value::Mapping(map) if !map.is_empty() => {
+            let entries = map.iter().map(|(k, v)| format!("{}: {}", flow(k), flow(v)));
+            format!("{{ {} }}", Vec::from_iter(entries).join(", "))
+        }
+        Value::Sequence(all) => format!("[{}]", Vec::from_iter(all.iter().map(flow)).join(", ")),
+        Value::String(text) if is_plain(text) => text.clone(),
+        // JSON is valid YAML.
+        other => serde_json::to_string(other).unwrap_or_default(),
+    }
+}
+
+/// Returns true if a text needs no quotes.
+fn is_plain(text: &str) -> bool {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./+".contains(c);
+    text.starts_with(char::is_alphanumeric)
+        && text.chars().all(plain)
+        && serde_yaml::from_str::<Value>(text).is_ok_and(|read| read == text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_on_one_line_reads_back_the_same() {
+        let text =
+            "{ a.b: '15.20', c: [1, 'true', 'x, y', '#', 3s, {}], d: null, e: '', f: '0x1f' }";
+        let value: Value = serde_yaml::from_str(text).unwrap();
+        assert_eq!(serde_yaml::from_str::<Value>(&flow(&value)).unwrap(), value);
+        assert!(flow(&value).contains(" 3s,"));
+    }
+}
