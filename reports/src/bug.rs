@@ -249,12 +249,11 @@ fn setup(report: &Report, facts: &Facts) -> String {
     for (option, meaning) in &facts.options {
         out.push_str(&format!("  - {}: {}\n", code(option), text(meaning)));
     }
-    let rate = facts
-        .rate
-        .as_deref()
-        .map_or("seen once; not yet repeated".to_owned(), |rate| {
-            format!("it came again in {}", text(rate))
-        });
+    let rate = match (&facts.rate, &facts.filesystems) {
+        (Some(rate), _) => format!("it came again in {}", text(rate)),
+        (None, Some(_)) => "seen once, and tried again only as the next line says".to_owned(),
+        (None, None) => "seen once; not yet repeated".to_owned(),
+    };
     out.push_str(&format!("- **How often:** {rate}\n"));
     if let Some(filesystems) = &facts.filesystems {
         out.push_str(&format!(

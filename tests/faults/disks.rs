@@ -102,7 +102,7 @@ mod nightly {
     fn a_hunt_says_which_bugs_real_filesystems_show() {
         let _alone = root::alone(&NEEDS);
         for (flaw, words) in [
-            ("none", "ext4: 2 of 2, XFS: 2 of 2"),
+            ("counts", "ext4: 2 of 2, XFS: 2 of 2"),
             ("syncs-all", "only on the simulated disk"),
         ] {
             let shell = Shell::new();

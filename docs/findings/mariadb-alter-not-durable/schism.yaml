@@ -6,3 +6,4 @@ schedule:
   script:
     - { at: 1s, on: { file: "schism/#sql-alter-#.frm", op: rename }, after: 200ms, inject: { lose-unsynced: { survive: [no-names] } }, for: 1s }
     - { at: 2s, inject: { maintenance: { chore: [alter-column] } }, for: 100ms }
+# schism repro looks for no-recovery: table is damaged Table schism`.`registers is corrupted Please drop the table and recreate

@@ -5,3 +5,4 @@ run: { time: 10s, rate: 200/s }
 schedule:
   script:
     - { at: 2s, inject: { disk: { how: full } }, for: 5s }
+# schism repro looks for no-recovery: the cluster is not whole of nodes have joined it

@@ -6,3 +6,4 @@ schedule:
   script:
     - { at: 1s, inject: pause@n3, for: 9s }
     - { at: 12s, inject: lose-unsynced@n1, for: 1s }
+# schism repro looks for no-recovery: the server knows no other member of its cluster

@@ -294,3 +294,15 @@ fn a_search_goes_on_from_its_memory_and_avoids_what_it_is_told_to() {
     assert_eq!(memory.moments[SNAPSHOT].first, Nanos::from_secs(3));
     assert!(memory.episodes.is_empty());
 }
+
+#[test]
+fn a_power_failure_follows_a_failed_sync_and_nothing_else() {
+    let (plots, _) = plain("kill,lose-unsynced,disk", 300, 1);
+    let strikes = Vec::from_iter(plots.iter().flat_map(|plot| &plot.strikes));
+    for strike in &strikes {
+        let is_sync = strike.way == "one-error" && strike.cue.moment().starts_with("sync ");
+        let then = strike.then.as_ref().map(|blow| blow.fault.kind().word());
+        assert_eq!(then, is_sync.then_some("lose-unsynced"), "{strike:?}");
+    }
+    assert!(strikes.iter().any(|strike| strike.then.is_some()));
+}

@@ -39,6 +39,11 @@ if restarted and flaw == "starves":
 journal.parent.mkdir(parents=True, exist_ok=True)
 journal.touch()
 values = dict(json.loads(line) for line in journal.read_text().splitlines())
+# The node's memory outlives a power failure of its disk alone.
+acknowledged = pathlib.Path("/run/acknowledged")
+counts = flaw in ("counts", "syncs-all")
+if counts and acknowledged.exists() and journal.stat().st_size < acknowledged.stat().st_size:
+    sys.exit("error: the journal is too short")
 if flaw == "complains":
     print("assertion size > 0 failed, going on", flush=True)
 is_stopped = restarted and flaw == "takes-no-writes"
@@ -93,6 +98,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 os._exit(1)
             return self.answer(str(error), 503)
         values[self.path] = value
+        if counts:
+            with acknowledged.open("a") as file:
+                file.truncate(journal.stat().st_size)
         self.answer("")
 
     def answer(self, body, status=200):
