@@ -107,9 +107,12 @@ impl Place {
         made.map_err(io_error(store.display().to_string()))?;
         Ok(store)
     }
-    /// Returns the real filesystem over the directory, if there is one.
+    /// Returns the real filesystem over the directory, if there is one. An image outlives a reboot and its mount does not, and the power of
+    /// the node's own filesystem must never be cut in its place.
     pub(super) fn real(&self) -> Option<Real> {
-        Real::find(&self.store(), &self.dir)
+        let real = Real::find(&self.store(), &self.dir)?;
+        let mounts = self.count(|source| source.starts_with(real::SOURCE.as_bytes()));
+        (mounts.ok()? > 0).then_some(real)
     }
     /// Returns that filesystem if the FUSE filesystem is not on top of it.
     pub(super) fn bare(&self) -> Option<Real> {
@@ -133,6 +136,12 @@ impl Place {
 
     /// Returns the number of our mounts over the directory: at most one of each sort.
     fn mounts(&self) -> Result<usize, Error> {
+        let own = self.count(|source| source == SOURCE.as_bytes())?;
+        Ok(own + usize::from(self.real().is_some()))
+    }
+
+    /// Returns the number of mounts over the directory that have such a source.
+    fn count(&self, fits: impl Fn(&[u8]) -> bool) -> Result<usize, Error> {
         let all =
             std::fs::read("/proc/self/mountinfo").map_err(io_error("/proc/self/mountinfo"))?;
         let ours = |line: &&[u8]| {
@@ -141,10 +150,7 @@ impl Place {
                 .nth(4)
                 .is_some_and(|p| unescape(p) == self.dir.as_os_str().as_bytes());
             // The fields after the separator are type, source and options (proc_pid_mountinfo(5)).
-            let source = words.skip_while(|w| *w != b"-").nth(2);
-            here && source.is_some_and(|it| {
-                it == SOURCE.as_bytes() || it.starts_with(real::SOURCE.as_bytes())
-            })
+            here && words.skip_while(|w| *w != b"-").nth(2).is_some_and(&fits)
         };
         Ok(all.split(|b| *b == b'\n').filter(ours).count())
     }

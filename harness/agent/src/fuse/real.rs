@@ -32,6 +32,8 @@ use super::{
 const SIZE: u64 = 8 << 30;
 /// The longest wait for the last user of a filesystem whose power was cut.
 const PATIENCE: Duration = Duration::from_secs(10);
+/// The major number of loop devices.
+const LOOP: u32 = 7;
 /// How the list of mounts begins the name of the device.
 pub(super) const SOURCE: &str = "/proc/self/fd/";
 
@@ -107,7 +109,12 @@ impl Real {
         let_go: impl FnOnce() -> io::Result<()>,
     ) -> io::Result<Lost> {
         let before = sizes(&top);
-        shut_down(File::open(&top)?.as_fd())?;
+        let top = File::open(&top)?;
+        if rustix::fs::major(top.metadata()?.dev()) != LOOP {
+            return Err(io::Error::other("another filesystem covers the image"));
+        }
+        shut_down(top.as_fd())?;
+        drop(top);
         let_go()?;
         let until = Instant::now() + PATIENCE;
         while let Err(e) = mount::unmount(&self.dir, UnmountFlags::empty()) {

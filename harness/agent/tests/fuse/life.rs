@@ -102,3 +102,24 @@ fn killing_the_daemon_loses_unsynced_data_and_blocks_no_caller() {
     space.fuse("mount", &[]);
     assert_eq!(space.read("synced"), "synced");
 }
+
+#[test]
+#[ignore = "needs root, loop devices and mkfs.ext4"]
+fn the_power_of_the_filesystem_below_an_image_is_never_cut() {
+    let space = Space::new(&["mkfs.ext4"]);
+    let dir = space.dir();
+    assert!(space.run(&["mount", "-t", "tmpfs", "tmpfs", &dir]).ok);
+    space.write("before", "text", false);
+    space.fuse("mount", &["--real", "ext4", "--bare"]);
+    space.write("after", "text", false);
+    space.lose(&[]);
+    assert_eq!([space.read("before"), space.read("after")], ["text", ""]);
+
+    // A reboot ends the mount, and leaves the image.
+    assert!(space.run(&["umount", &dir]).ok);
+    let refused = space.run(&[super::PROGRAM, "node", "fuse", "lose", &dir]);
+    assert!(refused.out.contains("is not mounted"), "{}", refused.out);
+    space.fuse("unmount", &[]);
+    assert_eq!(space.run(&["ls", "/var/lib"]).out, "");
+    assert_eq!(space.read("before"), "text");
+}
