@@ -54,7 +54,9 @@ struct Lab<'a> {
 
 impl<'a> Lab<'a> {
     fn up(shell: &'a Shell, name: &str, nodes: &str) -> Self {
-        let name = format!("{name}-{}", std::process::id());
+        // Tests in PID namespaces of their own all have the same process ID, and share the folder of the labs' disks.
+        let unique = shell.path().file_name().expect("a name").to_string_lossy();
+        let name = format!("{name}-{}", unique.trim_matches('.').to_lowercase());
         shell
             .schism(&["lab", "up", "-n", nodes, "--name", &name])
             .code(0);

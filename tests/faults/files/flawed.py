@@ -47,6 +47,8 @@ if counts and acknowledged.exists() and journal.stat().st_size < acknowledged.st
 if flaw == "complains":
     print("assertion size > 0 failed, going on", flush=True)
 is_stopped = restarted and flaw == "takes-no-writes"
+# A full disk refuses only a write that needs a new block.
+record = 4096 if flaw in ("none", "segfaults", "dies-later", "stops") else 1
 
 
 def die():
@@ -84,7 +86,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             os.abort()
         try:
             with journal.open("a") as file:
-                file.write(json.dumps([self.path, value]) + "\n")
+                file.write(json.dumps([self.path, value]).ljust(record - 1) + "\n")
                 sync(file)
         except OSError as error:
             print("stopping:", error, flush=True)
