@@ -33,11 +33,11 @@ pub trait Attachment: Send + Sync + 'static {
     fn replicas(&self) -> Option<&dyn Replicas> {
         None
     }
-    /// Returns the failures of nodes that are part of the system's design. See [`System::excuses`].
+    /// Returns the failures of nodes that are part of the system's design. See [`control::System::excuses`].
     fn excuses(&self) -> Vec<Excuse> {
         Vec::new()
     }
-    /// Returns regular expressions for log lines that suggest a bug. See [`System::leads`].
+    /// Returns regular expressions for log lines that suggest a bug. See [`control::System::leads`].
     fn leads(&self) -> Vec<String> {
         Vec::new()
     }
