@@ -13,7 +13,7 @@ use schism_nemesis::{
     preflight,
 };
 use support::{
-    Local, Steps, Toy, eventually, limits,
+    Local, Steps, Toy, eventually,
     world::{Space, World, four, six},
 };
 
@@ -369,8 +369,7 @@ fn partitions_between_real_nodes_are_verified() {
             DeadMan::none(),
             steps.clock(),
             steps.keep(),
-        )
-        .limits(limits());
+        );
         // Only the first three faults overlap in time, because they list their nodes explicitly. A fault such as `ring` would be
         // skipped while another fault is in force, because the two faults together might leave the cluster without a majority.
         let specs = [
