@@ -64,6 +64,8 @@ pub struct Facts {
     pub remains: Option<String>,
     /// The tries on real filesystems: `ext4: 2 of 2, XFS: 0 of 2`.
     pub filesystems: Option<String>,
+    /// Whether the servers were started on directories that were built from a recording.
+    pub is_state: bool,
 }
 
 /// What a server has said of its failure.
@@ -172,6 +174,9 @@ fn losses(report: &Report, facts: &Facts, view: &FindingView) -> String {
     out.extend(facts.remains.iter().map(|remains| text(remains) + "\n"));
     match out.is_empty() {
         true => out,
+        false if failures.is_empty() && facts.is_state => {
+            format!("\n## What the kill left\n\n{out}")
+        }
         false => format!("\n## What the power failure took\n\n{}\n", out.trim_end()),
     }
 }
@@ -417,9 +422,14 @@ fn repeating(report: &Report, facts: &Facts) -> String {
         markdown(&meta.kernel)
     );
     if let Some(recipe) = &facts.recipe {
+        let then = match facts.is_state {
+            true => {
+                "That starts the servers on the data directories beside this file. They were built from a recording of the servers' file operations."
+            }
+            false => "The system's timing differs between runs, so it may take several.",
+        };
         out.push_str(&format!(
-            " Save this as `bug.yaml` beside the folder of runs, and run `schism run bug.yaml`. The system's timing differs between runs, so it may take \
-             several.\n\n{}",
+            " Save this as `bug.yaml` beside the folder of runs, and run `schism run bug.yaml`. {then}\n\n{}",
             block("yaml", recipe)
         ));
     } else if let Some((command, _)) = rerun(meta) {

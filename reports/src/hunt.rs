@@ -256,6 +256,7 @@ impl Hunt {
             count(self.clusters.len() as u64, "cluster", "clusters"),
             count(self.faults(), "fault", "faults"),
         ];
+        parts.extend(self.states());
         if !map.is_empty() {
             let seen = count(map.len() as u64, "moment", "moments");
             let mut part = format!("{seen} seen, {} struck", struck(map));

@@ -35,7 +35,7 @@ mod measures;
 mod messages;
 mod meta;
 mod models;
-mod number;
+pub mod number;
 mod op;
 mod overview;
 mod packed;

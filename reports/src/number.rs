@@ -5,7 +5,7 @@ use std::time::Duration;
 use history::Nanos;
 
 /// Returns a number with its digits in groups: `82,114`.
-pub(crate) fn grouped(n: u64) -> String {
+pub fn grouped(n: u64) -> String {
     let digits = n.to_string();
     let mut out = String::with_capacity(digits.len() + digits.len() / 3);
     for (i, c) in digits.chars().enumerate() {
@@ -18,7 +18,7 @@ pub(crate) fn grouped(n: u64) -> String {
 }
 
 /// Returns a number with its noun: `1 call`, `3 calls`.
-pub(crate) fn count(n: u64, one: &str, many: &str) -> String {
+pub fn count(n: u64, one: &str, many: &str) -> String {
     format!("{} {}", grouped(n), if n == 1 { one } else { many })
 }
 

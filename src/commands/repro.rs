@@ -31,12 +31,20 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
     }
     let signals = Signals::watch()?;
     terminal.say(&format!(
-        "{}: {} tries of {} × {}, {} each, looking for {}\n",
+        "{}: {} tries of {} × {}, {}, looking for {}\n",
         replay.name,
         args.tries,
         config.target.adapter,
         config.faults.name(),
-        config.run.time,
+        match config
+            .schedule
+            .crashes
+            .as_ref()
+            .and_then(|it| it.state.as_ref())
+        {
+            Some(_) => "on the directories of its crash".to_owned(),
+            None => format!("{} each", config.run.time),
+        },
         replay.wanted.text(),
     ));
     let mut rate = Rate::default();

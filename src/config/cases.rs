@@ -10,7 +10,7 @@
 //! A fault set is `none`, `all`, a name from `fault_sets`, or fault names joined by `+`. If the top-level `faults:` has settings
 //! for a fault, these settings also apply when the fault appears in a `+` list.
 
-use nemesis::{Faults, ScheduleSpec};
+use nemesis::Faults;
 use serde::{Deserialize, Deserializer, de};
 use serde_yaml::{Mapping, Value};
 use subject::exit::Failure;
@@ -36,7 +36,7 @@ pub(crate) struct CaseConfig {
     target: TargetConfig,
     cluster: ClusterConfig,
     workloads: Workloads,
-    schedule: ScheduleSpec,
+    schedule: super::Schedule,
     run: RunConfig,
     expect: Expect,
 }

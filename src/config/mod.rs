@@ -19,6 +19,7 @@ mod old_options;
 mod oracles;
 mod overlays;
 mod paths;
+mod schedule;
 mod secrets;
 pub(crate) mod size;
 mod sources;
@@ -31,7 +32,7 @@ mod values;
 
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
-use nemesis::{Faults, ScheduleSpec, Time};
+use nemesis::{Faults, Kind, Time};
 use serde::{Deserialize, Serialize};
 use serde_yaml::Mapping;
 use subject::exit::Failure;
@@ -44,7 +45,9 @@ pub(crate) use self::{
     layers::{DEFAULTS, Layers, Origin},
     overlays::RecordedLayers,
     paths::read_adapter,
+    schedule::{CRASHES, Crashes, Schedule},
     sources::{EntryOf, Sources},
+    suited::FOR_CRASHES,
     supervised::SupervisedConfig,
     values::{Concurrency, Rate, Secret, SeedChoice},
 };
@@ -77,7 +80,7 @@ pub(crate) struct Config {
     /// The faults to inject.
     pub(crate) faults: Faults,
     /// The schedule that decides when each fault is injected.
-    pub(crate) schedule: ScheduleSpec,
+    pub(crate) schedule: Schedule,
     /// The duration, the speed and the seed.
     pub(crate) run: RunConfig,
     /// The expected consistency levels.
@@ -244,6 +247,9 @@ pub(crate) struct ClusterConfig {
     pub(crate) ssh: SshConfig,
     /// How long a node waits for a heartbeat from schism before it undoes its faults by itself.
     pub(crate) lease: Time,
+    /// True if this is a further lab of a run, which only one thread uses.
+    #[serde(skip)]
+    pub(crate) is_further: bool,
 }
 
 impl ClusterConfig {
@@ -370,7 +376,7 @@ impl Config {
             config.faults = Faults::default();
         }
         // A script adds the faults that it names.
-        config.schedule.settle(&mut config.faults);
+        config.schedule.live.settle(&mut config.faults);
         match forbidden.filter(|_| !config.faults.0.is_empty()) {
             Some(why) => {
                 let key = match layers.origin("faults") {
@@ -468,6 +474,32 @@ impl Config {
             if n == 0 {
                 return bad(path, "must be at least 1".to_owned());
             }
+        }
+        if self.schedule.crashes.is_some() {
+            let kinds = self.faults.kinds();
+            if kinds.is_empty()
+                || kinds
+                    .iter()
+                    .any(|kind| !matches!(kind, Kind::Kill | Kind::LoseUnsynced))
+            {
+                return bad("faults", "the schedule `crashes` takes kill, lose-unsynced or both, and does all chores by itself".to_owned());
+            }
+            if !matches!(self.cluster.lab, Some(LabChoice::Nodes(_)))
+                || self.cluster.supervised.is_some()
+            {
+                return bad(
+                    "schedule",
+                    "`crashes` needs a lab of its own, whose nodes share one clock; add --lab 1"
+                        .to_owned(),
+                );
+            }
+            if self.run.filesystem != nemesis::Filesystem::Simulated {
+                return bad(
+                    "run.filesystem",
+                    "the schedule `crashes` builds its states with the simulated disk".to_owned(),
+                );
+            }
+            return Ok(());
         }
         for track in &self.faults.0 {
             if let Err(e) = track.timing(self.run.time.0) {

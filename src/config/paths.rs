@@ -15,7 +15,8 @@ use super::{Layers, explain};
 use crate::registry;
 
 /// The keys that name a file or a folder of this machine, apart from the adapter.
-const PATHS: [&str; 8] = [
+const PATHS: [&str; 9] = [
+    "schedule.crashes.state",
     "target.binaries",
     "target.upgrade_to",
     "target.ca",

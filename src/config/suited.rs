@@ -2,10 +2,16 @@
 
 use serde_yaml::{Mapping, Value};
 
-use super::{Layers, target::target_of};
+use super::{CRASHES, Layers, target::target_of};
 
 /// The default faults for Kubernetes pods. Most pods cannot be paused.
 const FOR_PODS: &str = "partition,kill";
+/// The defaults for crash states. Each call adds states, so there are few calls.
+pub(crate) const FOR_CRASHES: [(&str, &str); 3] = [
+    ("faults", "kill,lose-unsynced"),
+    ("run.rate", "50/s"),
+    ("run.concurrency", "2n"),
+];
 
 impl Layers {
     /// Replaces defaults that do not suit the target or its nodes. Keeps all values that were set explicitly.
@@ -15,10 +21,13 @@ impl Layers {
         if pods {
             self.replace_default("faults", FOR_PODS);
         }
-        let Some(target) = target_of(&self.tree) else {
-            return;
-        };
-        for &(path, value) in target.run_defaults() {
+        let of_target = target_of(&self.tree).map_or(&[][..], |target| target.run_defaults());
+        let crashes =
+            self.tree["schedule"] == CRASHES || self.tree["schedule"].get(CRASHES).is_some();
+        for &(path, value) in of_target
+            .iter()
+            .chain(FOR_CRASHES.iter().filter(|_| crashes))
+        {
             self.replace_default(path, value);
         }
     }

@@ -94,6 +94,8 @@ pub(crate) struct Concluded {
     pub(crate) failure: Option<Failure>,
     /// The directory that records the run.
     pub(crate) dir: RunDir,
+    /// Further runs that this one has made, each with another bug. They are not sealed yet.
+    pub(crate) others: Vec<(RunDir, Report)>,
 }
 
 /// Runs the workload and the faults. Blocks, and creates its own async runtime.
@@ -107,12 +109,7 @@ pub(crate) fn run(ready: Ready, sight: Sight, ui: &Arc<Ui>) -> Result<Concluded,
     let stop = signals.stop().clone();
     let dir = ready.dir.clone();
     let (cluster, system) = (ready.cluster.clone(), Arc::clone(ready.service.system()));
-    let settle = ready
-        .config
-        .run
-        .settle
-        .0
-        .max(ready.service.failings().recovers_within);
+    let settle = settle(&ready.config, &ready.service);
     let mut meta = ready.meta.clone();
     // All times are relative to this moment. Write its wall-clock time to disk now, so that it is known even if schism is killed.
     let clock = RunClock::start();
@@ -148,15 +145,9 @@ pub(crate) fn run(ready: Ready, sight: Sight, ui: &Arc<Ui>) -> Result<Concluded,
     broken.extend(dir.write_json(META, &meta).err().map(|e| e.to_string()));
 
     ui.phase("check", Duration::ZERO);
-    let record = Record::read(dir.path())?;
     let circumstances = Circumstances {
-        messages: logs::messages(dir.path(), &meta),
-        meta,
-        faults: record.faults,
-        logs: logs::read(dir.path()),
-        health: Health::read(dir.path())?,
         sifted: driven.sifted,
-        ..Circumstances::default()
+        ..circumstances(&dir, meta)?
     };
     let (report, unwritten) = judge(&dir, circumstances, &signals)?;
     broken.extend(unwritten);
@@ -166,6 +157,69 @@ pub(crate) fn run(ready: Ready, sight: Sight, ui: &Arc<Ui>) -> Result<Concluded,
         unhealed: driven.unhealed,
         failure: driven.failure,
         dir,
+        others: Vec::new(),
+    })
+}
+
+/// Returns the time that the system may take to recover.
+pub(super) fn settle(config: &Config, service: &Service) -> Duration {
+    config.run.settle.0.max(service.failings().recovers_within)
+}
+
+/// Returns the time limits of the clients.
+pub(super) fn limits(config: &Config, service: &Service) -> Limits {
+    let usual = Limits::default();
+    Limits {
+        op_deadline: config.run.op_timeout.0,
+        connect_deadline: service
+            .connects_within()
+            .map_or(usual.connect_deadline, |t| t.max(usual.connect_deadline)),
+        ..usual
+    }
+}
+
+/// Begins to watch the nodes, and records the terms on which they are judged.
+pub(super) fn watch(
+    config: &Config,
+    service: &Service,
+    (dir, cluster, clock): (&RunDir, &Cluster, RunClock),
+    ui: &Arc<Ui>,
+) -> Watch {
+    let failings = service.failings();
+    let has_words = failings.excuses.iter().any(|excuse| excuse.says.is_some());
+    let watch = Watch {
+        dir: dir.clone(),
+        cluster: cluster.clone(),
+        system: Arc::clone(service.system()),
+        clock,
+        ui: Arc::clone(ui),
+        unrecorded: Arc::default(),
+        marks: Arc::default(),
+        dates_lines: Arc::new((has_words && !config.is_attached()).into()),
+    };
+    watch.record(&Entry::Terms(Terms {
+        warn_only: config.run.warn_only.clone(),
+        fail_on_leads: config.run.fail_on_leads,
+        availability: config.run.availability,
+        log_patterns: [config.run.log_patterns.clone(), failings.leads].concat(),
+        excuses: failings.excuses,
+        caveats: service.explanations().to_vec(),
+        recovers_within: history::Nanos(settle(config, service).as_nanos() as u64),
+        watched: watch.system.processes().is_some(),
+        nodes: cluster.nodes().len(),
+    }));
+    watch
+}
+
+/// Reads what a run has recorded besides its calls.
+pub(super) fn circumstances(dir: &RunDir, meta: RunMeta) -> Result<Circumstances, Failure> {
+    Ok(Circumstances {
+        messages: logs::messages(dir.path(), &meta),
+        meta,
+        faults: Record::read(dir.path())?.faults,
+        logs: logs::read(dir.path()),
+        health: Health::read(dir.path())?,
+        ..Circumstances::default()
     })
 }
 
@@ -202,19 +256,11 @@ async fn drive(
         meta,
         ..
     } = ready;
-    let system = Arc::clone(service.system());
     let time = config.run.time.0;
     let nodes = cluster.nodes().to_vec();
     let names = Nodes::new(nodes.iter().map(|n| n.name.as_str()));
     let counters = Counters::new();
-    let usual = Limits::default();
-    let limits = Limits {
-        op_deadline: config.run.op_timeout.0,
-        connect_deadline: service
-            .connects_within()
-            .map_or(usual.connect_deadline, |t| t.max(usual.connect_deadline)),
-        ..usual
-    };
+    let limits = limits(&config, &service);
     let mut broken = Vec::new();
     // This token ends the workload early in four cases: the run is interrupted, a violation is found under `--fail-fast`, all
     // calls fail at the start of the run, or a search has broken a node.
@@ -242,31 +288,10 @@ async fn drive(
         fail_fast: config.run.fail_fast.then(|| enough.clone()),
         long_after: config.run.long_after.saturating_mul(1_000_000),
         sifted: sifted.clone(),
+        past: None,
     })?;
 
-    let failings = service.failings();
-    let has_words = failings.excuses.iter().any(|excuse| excuse.says.is_some());
-    let watch = Watch {
-        dir: dir.clone(),
-        cluster: cluster.clone(),
-        system: Arc::clone(&system),
-        clock,
-        ui: Arc::clone(ui),
-        unrecorded: Arc::default(),
-        marks: Arc::default(),
-        dates_lines: Arc::new((has_words && !config.is_attached()).into()),
-    };
-    watch.record(&Entry::Terms(Terms {
-        warn_only: config.run.warn_only.clone(),
-        fail_on_leads: config.run.fail_on_leads,
-        availability: config.run.availability,
-        log_patterns: [config.run.log_patterns.clone(), failings.leads].concat(),
-        excuses: failings.excuses,
-        caveats: service.explanations().to_vec(),
-        recovers_within: history::Nanos(settle.as_nanos() as u64),
-        watched: system.processes().is_some(),
-        nodes: nodes.len(),
-    }));
+    let watch = watch(&config, &service, (&dir, &cluster, clock), ui);
     let first_fault = FirstFault::default();
     // The injector carries out the faults. Its orders come from `nemesis`, which is created below. `nemesis` is a `Driver`, like
     // the one that runs the clients. It has as many workers as the fault schedule can use.
@@ -366,7 +391,7 @@ async fn drive(
     let silent = tokio::spawn(silence::watch(
         counters.clone(),
         first_fault,
-        failings.recovers_within,
+        service.failings().recovers_within,
         clock,
         enough.clone(),
         Arc::clone(ui),

@@ -60,6 +60,13 @@ pub(super) struct Recovered {
     is_down: bool,
 }
 
+impl Recovered {
+    /// Returns whether all nodes run and serve.
+    pub(super) fn is_whole(&self) -> bool {
+        !self.is_unwell && !self.is_down
+    }
+}
+
 /// The wait for a system after its faults.
 #[derive(Clone)]
 pub(super) struct Recovering {
@@ -116,7 +123,7 @@ impl Recovering {
             if watch.so_far(|excuses| excuses.has_crashed()) == Some(true) {
                 break;
             }
-            let is_whole = self.blame && !recovered.is_unwell && !recovered.is_down;
+            let is_whole = self.blame && recovered.is_whole();
             if self.stop.is_stopped() || recovered.failure.is_some() {
                 return Ok(());
             }
@@ -325,7 +332,7 @@ impl Recovering {
 
 /// Returns the node that a failed health check names, and its answer. Returns `None` if the check failed because schism could not
 /// reach or use the node.
-fn complaint(illness: &Illness) -> Option<(String, String)> {
+pub(super) fn complaint(illness: &Illness) -> Option<(String, String)> {
     let (Illness::Late(error) | Illness::Loss(error)) = illness else {
         return None;
     };

@@ -7,10 +7,13 @@
 //! `order` describes the requested run. `releases` fetches the server, `provision` creates or finds the nodes, and `refuse` rejects workloads and faults that cannot
 //! work with the target. `start` starts the system, `drive` runs the workload and the faults, and `heal` undoes the faults.
 //! `patience` and `overload` say how long `heal` waits, and whether the machine was too busy. `watch` records what happens to the nodes meanwhile. `judge` checks the records, and `seal` writes the verdict of a run that ended early.
+//! With `schedule: crashes`, the module `crashes` takes the place of `start`, `drive` and `heal`.
 //!
 //! The recorded calls are always checked, even if an earlier step failed. Errors are reported separately from findings. The
 //! verdict is written last, and a failure to write a report such as `report.html` does not change it.
 
+#[cfg(feature = "agent")]
+mod crashes;
 mod drive;
 mod heal;
 mod judge;
@@ -198,6 +201,11 @@ fn deploy(
 ) -> Result<Concluded, Failure> {
     // Set the seed before the nodes are created, because a simulated network already needs it.
     config.run.seed = SeedChoice::Fixed(seed);
+    let crashes = config.schedule.crashes.is_some();
+    if crashes {
+        // The data of one lab must work in another, also in a later run. Nobody but this run reaches its labs.
+        control::pin_tokens(seed.derive("tokens").0.into());
+    }
     // Variables are dropped in reverse order of declaration. `held` keeps the nodes alive and is declared first, so the nodes
     // outlive the system that runs on them.
     let Provisioned {
@@ -245,31 +253,37 @@ fn deploy(
         }
     };
     keep(&dir, adapter_copy::Size::Small);
-    let deadman = match ours && entry.needs_cluster() {
+    let deadman = match ours && entry.needs_cluster() && !crashes {
         true => DeadMan::new(cluster.clone(), &dir.id(), config.cluster.lease.0),
         false => DeadMan::none(),
     };
     let settings = config.workloads.of(config.workload);
-    let concluded = start::serve(
-        Ready {
-            settings: settings.expect("every workload that the target supports has settings"),
-            lacks: kit::Lacks::default(),
-            config,
-            seed,
-            meta,
-            dir,
-            cluster,
-            service,
-            space,
-            capabilities,
-            deadman,
-        },
-        ui,
-    );
+    let ready = Ready {
+        settings: settings.expect("every workload that the target supports has settings"),
+        lacks: kit::Lacks::default(),
+        config,
+        seed,
+        meta,
+        dir,
+        cluster,
+        service,
+        space,
+        capabilities,
+        deadman,
+    };
+    let concluded = match crashes {
+        #[cfg(feature = "agent")]
+        true => crashes::run(ready, entry, runs, ui),
+        _ => start::serve(ready, ui),
+    };
     // The nodes are removed last.
     drop(held);
     if let Some(found) = concluded.iter().find(|it| !it.report.findings.is_empty()) {
         keep(&found.dir, adapter_copy::Size::Large);
+        for (other, _) in &found.others {
+            keep(other, adapter_copy::Size::Small);
+            keep(other, adapter_copy::Size::Large);
+        }
     }
     concluded
 }
@@ -315,6 +329,7 @@ fn attempt(
         unhealed,
         failure,
         dir,
+        others,
     } = deploy(entry, config, seed, &open, terminal.runs(), ui)?;
     match failure {
         // A violation is never masked by a later error.
@@ -330,29 +345,36 @@ fn attempt(
     ui.phase("report", Duration::ZERO);
     let store = terminal.store()?;
     // The verdict exists now; later errors must not hide it.
-    let looked_up = match baseline {
-        Some(_) => baseline::look_up(&store, terminal.baseline(), &report),
-        None => Ok(None),
+    let (strict, interrupted) = (baseline == Some(Strict(true)), Signals::watch()?.exit());
+    let mut publish = |dir: &RunDir, report: &Report| {
+        let looked_up = match baseline {
+            Some(_) => baseline::look_up(&store, terminal.baseline(), report),
+            None => Ok(None),
+        };
+        let known = looked_up.unwrap_or_else(|failure| {
+            broken.push(failure.message);
+            None
+        });
+        let apply = |exit| {
+            known
+                .as_ref()
+                .map_or(exit, |known| known.apply(exit, strict))
+        };
+        let exit = conclude(report, unhealed, interrupted, on_unknown, apply);
+        let published = pages::publish(&store, dir, report, exit, on_unknown, ui);
+        let exit = published.unwrap_or_else(|failure| {
+            broken.push(format!(
+                "the verdict could not be written: {}",
+                failure.message
+            ));
+            exit
+        });
+        (exit, known)
     };
-    let known = looked_up.unwrap_or_else(|failure| {
-        broken.push(failure.message);
-        None
-    });
-    let strict = baseline == Some(Strict(true));
-    let apply = |exit| match &known {
-        Some(known) => known.apply(exit, strict),
-        None => exit,
-    };
-    let interrupted = Signals::watch()?.exit();
-    let exit = conclude(&report, unhealed, interrupted, on_unknown, apply);
-    let published = pages::publish(&store, &dir, &report, exit, on_unknown, ui);
-    let mut exit = published.unwrap_or_else(|failure| {
-        broken.push(format!(
-            "the verdict could not be written: {}",
-            failure.message
-        ));
-        exit
-    });
+    // This run comes last, so that it is the latest that has failed.
+    let of_others = Vec::from_iter(others.iter().map(|(dir, report)| publish(dir, report).0));
+    let (exit, known) = publish(&dir, &report);
+    let mut exit = of_others.into_iter().fold(exit, Exit::worst);
     ui.settle();
     ci.unfold(terminal);
     for what in &broken {
@@ -370,6 +392,13 @@ fn attempt(
         let id = dir.id();
         let again = format!("schism repro {id}   ·   schism shrink {id}");
         places.push(("reproduce", again));
+    }
+    for (other, report) in &others {
+        let title = report
+            .findings
+            .first()
+            .map_or("", |view| &view.finding.title);
+        places.push(("also", format!("{title}: schism show {}", other.id())));
     }
     terminal.say(&text::summary(&report, terminal.news_style(), &places));
     for line in known.iter().flat_map(|known| &known.lines) {

@@ -581,7 +581,10 @@ pub(crate) fn nodes(
     for note in lab.notes() {
         ui.note(note);
     }
-    lab.enter_network()?;
+    match cluster.is_further {
+        true => lab.enter_network_in_thread()?,
+        false => lab.enter_network()?,
+    }
     Ok((
         Access::Lab {
             name: lab.config().name.clone(),

@@ -105,7 +105,7 @@ pub(super) fn impossible(
     let all = !tracks.is_empty() && tracks.iter().all(|track| track.optional);
     if all && config.schedule.arrangement == Arrangement::Overlapping {
         let every = config.run.time.0 / 15;
-        config.schedule.arrangement = Arrangement::Mix {
+        config.schedule.live.arrangement = Arrangement::Mix {
             weights: BTreeMap::new(),
             every: Some(TimeRange::exactly(
                 every.clamp(Duration::from_secs(2), Duration::from_secs(20)),

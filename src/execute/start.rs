@@ -24,7 +24,7 @@ use crate::{
 /// The folder in which adapter programs write their errors, inside the run's directory.
 pub(super) const COMPLAINTS: &str = "adapter";
 /// The time limit for a new cluster to become ready.
-const HEALTHY: Duration = Duration::from_secs(60);
+pub(super) const HEALTHY: Duration = Duration::from_secs(60);
 /// How often to check whether the user has stopped the run.
 const BEAT: Duration = Duration::from_millis(20);
 /// The time limit for healing after a bug in schism.
@@ -33,7 +33,7 @@ const HEALING: Duration = Duration::from_secs(30);
 /// Starts the system, runs the workload, and always stops the system again.
 pub(super) fn serve(mut ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let (cluster, system) = (ready.cluster.clone(), Arc::clone(ready.service.system()));
-    let asked = (&ready.config.schedule, &ready.config.faults);
+    let asked = (&ready.config.schedule.live, &ready.config.faults);
     let sight = Sight::find(
         asked,
         &cluster,
@@ -173,7 +173,12 @@ fn start(
     system.start(cluster)?;
     ui.phase("ready", Duration::ZERO);
     patient()?;
-    await_healthy(cluster, system, environments, &patient)?;
+    await_healthy(cluster, system, &patient).map_err(|failure| match environments.suspect() {
+        Some(suspect) if !failure.exit.is_interrupt() => {
+            Failure::infrastructure(format!("{}; {suspect}", failure.message))
+        }
+        _ => failure,
+    })?;
     environments
         .take_effect()
         .map_err(Failure::infrastructure)?;
@@ -199,10 +204,9 @@ fn start(
 
 /// Waits until the system is healthy, or until the user stops the run. In the second case, the thread that waits for the system
 /// keeps running, but its result is ignored.
-fn await_healthy(
+pub(super) fn await_healthy(
     cluster: &Cluster,
     system: &Arc<dyn System>,
-    environments: &Environments,
     patient: &dyn Fn() -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let (asked, of) = (Arc::clone(system), cluster.clone());
@@ -215,10 +219,7 @@ fn await_healthy(
         std::thread::sleep(BEAT);
     }
     match asking.join() {
-        Ok(healthy) => healthy.map_err(|error| match environments.suspect() {
-            Some(suspect) => Failure::infrastructure(format!("{error}; {suspect}")),
-            None => error.into(),
-        }),
+        Ok(healthy) => Ok(healthy?),
         Err(panic) => std::panic::resume_unwind(panic),
     }
 }

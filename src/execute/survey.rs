@@ -44,6 +44,8 @@ pub(crate) struct Abilities {
     pub(crate) chores: BTreeSet<String>,
     /// The faults that are an operator's work, each with whether the system offers it.
     pub(crate) operations: BTreeMap<Kind, bool>,
+    /// Whether its crash states can be tried: each server is a daemon with a data directory.
+    pub(crate) has_states: bool,
 }
 
 impl Abilities {
@@ -57,6 +59,15 @@ impl Abilities {
             (Some(it), [from, to, ..]) => it.move_leader(from, to).is_some(),
             _ => false,
         };
+        let is_daemon = |node| {
+            let has_data = system
+                .data_files()
+                .is_some_and(|it| !it.directories(node).is_empty());
+            has_data
+                && system
+                    .processes()
+                    .is_some_and(|it| it.as_daemon(node).is_some())
+        };
         Self {
             workloads: service.workloads().into_iter().map(Into::into).collect(),
             leader: system.primaries().is_some(),
@@ -65,6 +76,7 @@ impl Abilities {
                 (Kind::Membership, system.membership().is_some()),
                 (Kind::MoveLeader, moves),
             ]),
+            has_states: cfg!(feature = "agent") && nodes.iter().all(is_daemon),
             chores,
         }
     }

@@ -48,8 +48,7 @@ impl Deck {
     ) -> Option<usize> {
         let scored = values.into_iter().enumerate().map(|(at, (name, weight))| {
             let key = format!("{setting}={}", name.as_ref());
-            let times = [&self.earlier, &self.drawn].map(|it| it.get(&key).map_or(0, |n| *n));
-            let score = (times[0] as f64 + times[1] as f64 + self.uniform()) / weight;
+            let score = (self.times(&key) as f64 + self.uniform()) / weight;
             (score, at, key)
         });
         let (_, at, key) = scored.min_by(|a, b| a.0.total_cmp(&b.0))?;
@@ -88,6 +87,18 @@ impl Deck {
         let all = of.iter().enumerate();
         let kept = all.filter(|(at, _)| *at == sure || self.chance(0.4));
         kept.map(|(_, value)| value.clone()).collect()
+    }
+
+    /// Counts a value that was chosen otherwise. Returns how often it came before.
+    pub(super) fn visit(&mut self, setting: &str, value: &str) -> u64 {
+        let before = self.times(&format!("{setting}={value}"));
+        self.put_off(setting, value, 1);
+        before
+    }
+
+    fn times(&self, key: &str) -> u64 {
+        let [earlier, own] = [&self.earlier, &self.drawn].map(|it| it.get(key).map_or(0, |n| *n));
+        earlier.saturating_add(own)
     }
 
     /// Lets a value sit out some rounds.

@@ -21,7 +21,7 @@ use super::{
     examine, leads,
     record::{self, Record},
     screen::{self, Screen},
-    swarm::{Plan, Situation, Swarm},
+    swarm::{Plan, Situation, Swarm, Turn},
     tally::Tally,
 };
 use crate::{
@@ -48,6 +48,8 @@ const PATIENCE: usize = 6;
 const SHORTEST: Duration = Duration::from_secs(3);
 /// How long a run may take to heal and check after the budget has ended. After that, it only heals.
 const GRACE: Duration = Duration::from_secs(60);
+/// Crash states get one part in so many of the time, as long as some are not exhausted.
+const CRASHING: u32 = 3;
 /// How often the live line is drawn.
 const BEAT: Duration = Duration::from_millis(200);
 
@@ -195,9 +197,24 @@ impl<'a> Drive<'a> {
             })?;
             // What the run has found counts, even if the hunt cannot go on.
             let healed = self.healed(&outcome);
-            let open = self.count(&plan, began, &outcome, healed.is_ok());
-            for (bug, symptom) in healed.and(open)? {
-                self.examine(job, bug, (&outcome, symptom), &plan)?;
+            let others = outcome.others(&self.store)?;
+            if plan.crashes.is_some() {
+                let crashing = &mut self.state().tally.crashing;
+                *crashing =
+                    (*crashing + outcome.took).saturating_sub(plan.layers.config()?.run.time.0);
+            }
+            let (mut open, ended) = (Vec::new(), began + outcome.took.as_secs_f64());
+            for (outcome, began) in [(&outcome, began)]
+                .into_iter()
+                .chain(others.iter().map(|it| (it, ended)))
+            {
+                let counted = self.count(&plan, began, outcome, healed.is_ok());
+                open.push(counted.map(|bugs| (outcome, bugs)));
+            }
+            for (outcome, bugs) in healed.and(open.into_iter().collect::<Result<Vec<_>, _>>())? {
+                for (bug, symptom) in bugs {
+                    self.examine(job, bug, (outcome, symptom), &plan)?;
+                }
             }
         }
         Ok(())
@@ -219,8 +236,19 @@ impl<'a> Drive<'a> {
             avoid: &tally.avoid(),
             overhead: tally.overhead,
             longest: longest.min(self.terms.budget / 4),
+            turn: Turn {
+                exhausted: &tally.exhausted,
+                is_first: tally.crashing.is_zero(),
+                longest: longest.min(self.terms.budget / 2),
+                fail_fast: self.terms.args.run.campaign.until_fail && !tally.accepts_any(),
+            },
+            crashes_are_due: tally.crashing * CRASHING <= self.began.elapsed() * self.terms.jobs,
         };
-        self.swarm.draw(&mut tally.deck, &now).map(Some)
+        let plan = self.swarm.draw(&mut tally.deck, &now)?;
+        if plan.crashes.is_some() {
+            tally.crashing += plan.layers.config()?.run.time.0;
+        }
+        Ok(Some(plan))
     }
 
     /// Returns true if the search ends before its budget.

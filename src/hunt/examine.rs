@@ -87,7 +87,13 @@ pub(super) fn examine(
         hits: 0,
         tries: search.made,
     };
+    let is_state = whole.is_of_crashes();
     let (replay, rate, dir, number) = match search.best {
+        // Its tries start on the directories of the first run.
+        Some(best) if is_state => {
+            discard(&best.shown.dir, terminal)?;
+            (whole, best.rate, task.dir.clone(), Some(first))
+        }
         Some(Best {
             replay,
             rate,
@@ -95,7 +101,7 @@ pub(super) fn examine(
         }) => (replay, rate, shown.dir, shown.findings.first().copied()),
         None => (whole, missed, task.dir.clone(), Some(first)),
     };
-    let is_simulated = replay.config()?.run.filesystem == Filesystem::Simulated;
+    let is_simulated = replay.config()?.run.filesystem == Filesystem::Simulated && !is_state;
     let trials =
         (rate.hits > 0 && failure.is_none() && is_simulated && replay.loses_power()).then(|| {
             let mut trials = Trials::default();
@@ -113,7 +119,11 @@ pub(super) fn examine(
     let recipe = replay.recipe(&dir.path().join(DEFAULT_FILE))?;
     dir.write_text(DEFAULT_FILE, &recipe)?;
     bug::rewrite(&dir, number, learned, terminal)?;
-    let mut moments = replay.moments()?;
+    let mut moments = if is_state {
+        Vec::new()
+    } else {
+        replay.moments()?
+    };
     if rate.hits == 0 || moments.len() > CAUSES {
         moments.clear();
     }

@@ -15,9 +15,9 @@ use subject::{
     record::Record,
 };
 
-use crate::{
-    recorded::logs,
-    repeat::signature::{of_exit, shape},
+use crate::recorded::{
+    logs,
+    signature::{of_exit, shape},
 };
 
 /// Returns the leads of the run in this folder, grouped. `warnings` are those of its verdict.

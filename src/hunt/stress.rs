@@ -32,15 +32,18 @@ pub(super) enum Manner {
     Routine,
     /// There are no faults, but many clients contend for few keys.
     Contention,
+    /// A short run is recorded, and the servers start on every state that a crash could have left of it.
+    Crashes,
 }
 
 impl Manner {
-    pub(super) const ALL: [Self; 5] = [
+    pub(super) const ALL: [Self; 6] = [
         Self::Search,
         Self::Behind,
         Self::Blind,
         Self::Routine,
         Self::Contention,
+        Self::Crashes,
     ];
 
     /// Returns the name under which the deck counts the workloads of this manner. So each workload meets each manner.

@@ -9,13 +9,13 @@ use reports::{
     across::{Baseline, Ending},
     hunt::{Bug, Cluster, Lead, Standing},
 };
-use subject::exit::Exit;
+use subject::{crashes::Tally as Crashes, exit::Exit};
 
 use super::{
     deck::Deck,
     record::{Record, path_of},
     stress::Manner,
-    swarm::{Plan, SETUP},
+    swarm::{CRASHES_SETUP, Plan, SETUP},
 };
 use crate::repeat::outcome::{Outcome, Symptom};
 
@@ -36,6 +36,10 @@ pub(super) struct Tally {
     pub(super) memory: Coverage,
     /// The time that a run usually takes besides its workload.
     pub(super) overhead: Duration,
+    /// The names of the clusters whose crash states were all tried, in this hunt or an earlier one.
+    pub(super) exhausted: BTreeSet<String>,
+    /// The time that was spent on crash states, or is set aside for them.
+    pub(super) crashing: Duration,
     baseline: Baseline,
     today: NaiveDate,
     /// The moments of the bugs of earlier hunts that the baseline accepts.
@@ -64,7 +68,12 @@ impl Tally {
         earlier.iter().for_each(|other| sum.add(other));
         let bugs = earlier.iter().flat_map(|other| &other.hunt.bugs);
         let accepted = bugs.filter(|bug| baseline.standing(&bug.id, today, None).is_known());
+        let covered = earlier
+            .iter()
+            .filter_map(|other| other.hunt.covered.as_ref());
         Self {
+            exhausted: covered.flat_map(|it| it.exhausted.clone()).collect(),
+            crashing: Duration::ZERO,
             accepted: accepted.flat_map(|bug| bug.moments.clone()).collect(),
             deck: Deck::new(seed, sum.drawn),
             memory: sum.moments,
@@ -74,6 +83,11 @@ impl Tally {
             baseline,
             today,
         }
+    }
+
+    /// Returns whether the baseline accepts any finding.
+    pub(super) fn accepts_any(&self) -> bool {
+        !self.baseline.findings.is_empty()
     }
 
     /// Returns the moments at which a fault would only show a bug again. A bug of an earlier hunt is looked for again until the
@@ -104,8 +118,13 @@ impl Tally {
         }
         self.memory.merge(&outcome.moments);
         self.record.moments.merge(&outcome.moments);
+        if let Some((covered, crashes)) = hunt.covered.as_mut().zip(outcome.crashes.as_ref()) {
+            covered.states += crashes.tried - crashes.undecided;
+        }
         // A failing run may have waited long for a node.
-        if matches!(outcome.verdict, Ending::Pass | Ending::Unknown) && !outcome.worked.is_zero() {
+        let is_usual =
+            matches!(outcome.verdict, Ending::Pass | Ending::Unknown) && plan.crashes.is_none();
+        if is_usual && !outcome.worked.is_zero() {
             let overhead = outcome.took.saturating_sub(outcome.worked);
             self.overhead = match self.overhead.is_zero() {
                 true => overhead,
@@ -117,7 +136,8 @@ impl Tally {
         }
         // This release may lack a part that the setup or the workload needs.
         if outcome.verdict == Ending::Error && outcome.worked.is_zero() {
-            self.deck.put_off(SETUP, &plan.setup, PUT_OFF);
+            let setting = plan.crashes.as_ref().map_or(SETUP, |_| CRASHES_SETUP);
+            self.deck.put_off(setting, &plan.setup, PUT_OFF);
             put_off(&mut self.deck, plan.workload);
         }
         let (symptoms, ended) = (outcome.symptoms.iter(), began + outcome.took.as_secs_f64());
@@ -129,7 +149,19 @@ impl Tally {
             .filter(|_| outcome.verdict.has_verdict())
         {
             covered.calls += outcome.calls;
-            for (kind, strikes) in &outcome.strikes {
+            // A bug is looked for again until the baseline accepts it.
+            let is_done = |it: &Crashes| {
+                it.is_exhausted() && it.undecided == 0 && (outcome.exit == Exit::Pass.code())
+            };
+            if let Some(name) = plan
+                .crashes
+                .as_ref()
+                .filter(|_| outcome.crashes.as_ref().is_some_and(is_done))
+            {
+                covered.exhausted.insert(name.clone());
+                self.exhausted.insert(name.clone());
+            }
+            for (kind, strikes) in outcome.strikes.iter().filter(|_| plan.crashes.is_none()) {
                 *covered.strikes.entry(kind.clone()).or_default() += strikes;
             }
         }
@@ -153,9 +185,23 @@ impl Tally {
             what: plan.what_with(&outcome.verified),
             workload: plan.workload.to_owned(),
             verdict: outcome.verdict,
-            why: outcome.why.clone(),
-            faults: outcome.faults,
-            kinds: outcome.kinds.clone(),
+            why: Vec::from_iter(
+                [outcome.why.clone()]
+                    .into_iter()
+                    .chain(outcome.crashes.as_ref().map(Crashes::words))
+                    .filter(|it| !it.is_empty()),
+            )
+            .join("; "),
+            faults: if plan.crashes.is_some() {
+                0
+            } else {
+                outcome.faults
+            },
+            kinds: if plan.crashes.is_some() {
+                BTreeSet::new()
+            } else {
+                outcome.kinds.clone()
+            },
             run: outcome.dir.as_ref().filter(|_| keep).map(path_of),
         });
         (filed, keep)

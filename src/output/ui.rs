@@ -98,6 +98,43 @@ impl Ui {
         }
     }
 
+    /// Returns an output that shows and records nothing.
+    #[cfg(feature = "agent")]
+    pub(crate) fn muted(&self) -> Self {
+        Self::new(
+            &self.terminal.muted(),
+            Progress::None,
+            Loudness::Quiet,
+            false,
+        )
+    }
+
+    /// Shows how many of all crash states were tried. It is called often, and prints only when a line is due.
+    #[cfg(feature = "agent")]
+    pub(crate) fn states(&self, tried: u64, all: u64, words: &str) {
+        let mut state = self.state();
+        let times = [
+            state.began.map_or(Duration::ZERO, |it| it.elapsed()),
+            state.planned,
+        ]
+        .map(clock);
+        let is_due = state.heartbeat.get_or_insert_with(Instant::now).elapsed() >= HEARTBEAT;
+        state.heartbeat.take_if(|_| is_due);
+        drop(state);
+        if let Some(status) = &self.bar {
+            let line = format!(
+                "▶ {} {words}   {}",
+                bar(tried as f64 / all.max(1) as f64),
+                times.join("/")
+            );
+            status.set_message(self.drawable(line));
+        }
+        if is_due {
+            self.emit("states", json!({ "states": all, "tried": tried }));
+            self.line(words);
+        }
+    }
+
     /// Writes events and log lines to this run's directory from now on. First writes the lines that were logged before the
     /// directory existed.
     pub(crate) fn record(&self, run: &RunDir) {
@@ -399,10 +436,6 @@ impl Ui {
         let state = self.state();
         let elapsed = state.began.map_or(Duration::ZERO, |b| b.elapsed());
         let mut head = format!("▶ {}", state.phase);
-        let bar = |share: f64| {
-            let filled = (share.min(1.0) * 24.0) as usize;
-            "━".repeat(filled) + &"─".repeat(24 - filled)
-        };
         head.push_str(&match state.steps {
             Some((done, Some(left))) => {
                 let all = done + left;
@@ -434,10 +467,13 @@ impl Ui {
             self.in_force("none active"),
             self.verdict_so_far(),
         );
-        if self.terminal.err.ascii {
-            reports::escape::ascii(&block)
-        } else {
-            block
+        self.drawable(block)
+    }
+
+    fn drawable(&self, text: String) -> String {
+        match self.terminal.err.ascii {
+            true => reports::escape::ascii(&text),
+            false => text,
         }
     }
 
@@ -551,6 +587,11 @@ fn word_of(failure: &Failure) -> &'static str {
         true => "unknown",
         false => "error",
     }
+}
+
+fn bar(share: f64) -> String {
+    let filled = (share.min(1.0) * 24.0) as usize;
+    "━".repeat(filled) + &"─".repeat(24 - filled)
 }
 
 fn clock(time: Duration) -> String {

@@ -111,6 +111,7 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
             is_aged.then_some(config.run.write_back),
         );
         facts.remains = remains_of(dir, &config);
+        facts.is_state = dir.path().join(remains::CRASH).exists();
     }
     let words = |kind: &Kind| (kind.word().to_owned(), fault_words::of(*kind));
     facts.faults = Kind::ALL.iter().map(words).collect();
@@ -153,10 +154,18 @@ fn recipe_of(dir: &RunDir, report: &Report, layers: &Layers, config: &Config) ->
     let faults = report.faults.iter().map(|fault| &fault.span);
     let injected = Vec::from_iter(faults.filter(|it| it.overlaps(Nanos(0), Nanos(u64::MAX))));
     let file = recipe_file(dir);
+    if config.schedule.crashes.is_some() {
+        return recipe::text(
+            &recipe::scripted(dir, &report.meta, layers.clone()).ok()?,
+            &[],
+            &file,
+        )
+        .ok();
+    }
     let is_script = matches!(config.schedule.arrangement, Arrangement::Script(_));
     if (injected.len() <= LINES || is_script) && dir.path().join(LEDGER).exists() {
         let layers = recipe::scripted(dir, &report.meta, layers.clone()).ok()?;
-        if let Arrangement::Script(lines) = layers.config().ok()?.schedule.arrangement {
+        if let Arrangement::Script(lines) = layers.config().ok()?.schedule.live.arrangement {
             return recipe::text(&layers, &lines, &file).ok();
         }
     }
@@ -179,6 +188,9 @@ fn recipe_of(dir: &RunDir, report: &Report, layers: &Layers, config: &Config) ->
 fn remains_of(dir: &RunDir, config: &Config) -> Option<String> {
     let names = remains::names(dir.path());
     let when = match remains::kept_each_time(config) {
+        _ if config.schedule.crashes.is_some() => {
+            "as the crash left it, before the server started again"
+        }
         0 => "as it was at the end of the run",
         _ => "as its last power failure left it, before the server started again",
     };

@@ -151,7 +151,7 @@ pub(crate) fn messages(dir: &Path, meta: &RunMeta) -> program::Messages {
 }
 
 /// Returns the sorted names in a directory.
-pub(super) fn entries(dir: &Path) -> Vec<String> {
+pub(crate) fn entries(dir: &Path) -> Vec<String> {
     let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
     let mut names: Vec<String> = entries
         .map(|entry| entry.file_name().to_string_lossy().into_owned())

@@ -7,5 +7,6 @@ pub(crate) mod logs;
 pub(crate) mod recipe;
 pub(crate) mod remains;
 pub(crate) mod server_settings;
+pub(crate) mod signature;
 pub(crate) mod tested_adapters;
 pub(crate) mod track_record;

@@ -16,20 +16,32 @@ use subject::{
     record::{FAULTS, LEDGER, fault_events},
 };
 
-use crate::config::{Layers, Origin};
+use crate::config::{CRASHES, Layers, Origin};
 
 /// The origin that is recorded for each value that comes from the record of the repeated run.
 const RECORD: Origin = Origin::Flag("the run's record");
 /// How long a repeated run goes on after the last thing that it must do.
 const MARGIN: Duration = Duration::from_secs(1);
 
-/// Returns the configuration of a run, with a script of the faults that it injected in place of its schedule.
+/// Returns the configuration of a run, with a script of the faults that it injected in place of its schedule. For a crash
+/// state, the configuration names the run's own folder instead.
 pub(crate) fn scripted(
     dir: &RunDir,
     meta: &RunMeta,
     mut layers: Layers,
 ) -> Result<Layers, Failure> {
     let config = layers.config()?;
+    if config.schedule.crashes.is_some() {
+        if dir.path().join(super::remains::CRASH).exists() {
+            let state = serde_json::json!({ CRASHES: { "state": dir.path() } });
+            layers.set(
+                "schedule",
+                serde_yaml::to_value(state).map_err(|e| Failure::usage(e.to_string()))?,
+                RECORD,
+            )?;
+        }
+        return Ok(layers);
+    }
     let ledger = dir.path().join(LEDGER);
     let lines = match ledger.exists() {
         true => nemesis::script(&ledger, &fault_events(&dir.path().join(FAULTS))?)?,
@@ -78,13 +90,14 @@ pub(crate) fn awaited_until(lines: &[Line]) -> Duration {
 /// Formats a configuration whose script has these lines. Its paths are relative to `file`.
 pub(crate) fn text(layers: &Layers, lines: &[Line], file: &Path) -> Result<String, Failure> {
     let changed = layers.for_file(file).changed();
-    let mut text = String::new();
+    let (mut text, crashes) = (String::new(), layers.config()?.schedule.crashes.is_some());
     for (key, value) in changed.as_mapping().into_iter().flatten() {
-        if key != "faults" && key != "schedule" {
+        if crashes || key != "faults" && key != "schedule" {
             text.push_str(&format!("{}: {}\n", flow(key), flow(value)));
         }
     }
     text.push_str(match lines.is_empty() {
+        true if crashes => "",
         true => "faults: none\n",
         false => "schedule:\n  script:\n",
     });

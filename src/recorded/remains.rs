@@ -13,6 +13,8 @@ use crate::config::Config;
 pub(crate) const MOST: u64 = 256 << 20;
 /// The largest number of nodes whose data is kept.
 const NODES: usize = 3;
+/// The file that describes the crash, if the data directories of a run are those of a crash state.
+pub(crate) const CRASH: &str = "crash.json";
 const PREFIX: &str = "data-";
 const SUFFIX: &str = ".tar.zst";
 
@@ -46,28 +48,33 @@ pub(crate) fn collect(
     nodes.sort_by_key(|node| finding.title.split(' ').next() != Some(node));
     for node in nodes.into_iter().take(NODES) {
         for (archive, number) in disks.remains(node, MOST)?.iter().zip(1..) {
-            let which = if number == 1 {
-                String::new()
-            } else {
-                format!("-{number}")
-            };
-            let to = dir.file(&format!("{PREFIX}{node}{which}{SUFFIX}"));
+            let to = dir.file(&name(node, number));
             let to = to.map_err(|e| e.to_string())?;
             let copy = tempfile::NamedTempFile::new_in(dir.path()).map_err(|e| e.to_string())?;
             let fetched = cluster
                 .remote(node)
                 .download(archive, copy.path(), u64::MAX);
             fetched.map_err(|e| e.to_string())?;
-            compress(copy.path(), &to).map_err(|e| format!("{}: {e}", to.display()))?;
+            std::fs::read(copy.path())
+                .and_then(|tar| compress(tar, &to))
+                .map_err(|e| format!("{}: {e}", to.display()))?;
         }
     }
     Ok(())
 }
 
-fn compress(from: &Path, to: &Path) -> std::io::Result<()> {
-    let mut bytes = std::fs::read(from)?;
-    files::secrets::overwrite(&mut bytes);
-    files::write(to, |out| zstd::stream::copy_encode(&bytes[..], out, 1))
+/// Returns the name of the archive of a node's data directory. They are numbered from 1.
+pub(crate) fn name(node: &str, number: u32) -> String {
+    match number {
+        1 => format!("{PREFIX}{node}{SUFFIX}"),
+        _ => format!("{PREFIX}{node}-{number}{SUFFIX}"),
+    }
+}
+
+/// Writes an archive, compressed and without secrets.
+pub(crate) fn compress(mut tar: Vec<u8>, to: &Path) -> std::io::Result<()> {
+    files::secrets::overwrite(&mut tar);
+    files::write(to, |out| zstd::stream::copy_encode(&tar[..], out, 1))
 }
 
 /// Returns the names of the archives in a run's folder.

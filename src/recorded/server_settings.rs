@@ -7,7 +7,7 @@ use files::secrets;
 use regex::Regex;
 use runner::store::RunDir;
 
-const FILE: &str = "server-settings.txt";
+pub(crate) const FILE: &str = "server-settings.txt";
 
 /// Prints the command line of the process in the pid file `$1`, and then the files that follow, without comments. A list of jars says
 /// nothing that the version does not.

@@ -4,12 +4,11 @@
 //! replay ─► launch ─► outcome ─► wanted ─► shrink
 //! ```
 //! `replay` makes the configuration of a try, and `launch` runs it in a process of its own. `outcome` reads what it found, and
-//! `wanted` decides whether that is the same bug, for a node by its `signature`. `shrink` searches for a smaller run.
+//! `wanted` decides whether that is the same bug, for a node by its signature. `shrink` searches for a smaller run.
 
 pub(crate) mod delta_debugging;
 pub(crate) mod launch;
 pub(crate) mod outcome;
 pub(crate) mod replay;
 pub(crate) mod shrink;
-pub(crate) mod signature;
 pub(crate) mod wanted;

@@ -7,7 +7,7 @@ use std::{
 
 use checkers::{
     Cause,
-    health::{CODES, CRASHED, NO_RECOVERY, NO_RESTART},
+    health::{CODES, NO_RECOVERY, NO_RESTART},
 };
 use history::fault::FaultSpan;
 use nemesis::Coverage;
@@ -17,17 +17,15 @@ use reports::{
 };
 use runner::store::{RunDir, Store, VERDICT};
 use subject::{
+    crashes::Tally,
     exit::{Exit, Failure},
     health::{Entry, HEALTH},
     record,
     record::Record,
 };
 
-use super::{
-    signature::{of_exit, shape},
-    wanted::Mark,
-};
-use crate::campaign::Ended;
+use super::wanted::Mark;
+use crate::{campaign::Ended, recorded::signature};
 
 /// How a run ended.
 pub(crate) struct Outcome {
@@ -55,6 +53,8 @@ pub(crate) struct Outcome {
     pub(crate) moments: Coverage,
     pub(crate) findings: Vec<FindingEntry>,
     pub(crate) symptoms: Vec<Symptom>,
+    /// The crash states that were tried.
+    pub(crate) crashes: Option<Tally>,
 }
 
 /// Findings of one run that probably have one cause.
@@ -97,6 +97,7 @@ impl Outcome {
             moments: Coverage::default(),
             findings: Vec::new(),
             symptoms: Vec::new(),
+            crashes: None,
         };
         // A violation must not pass for a run that merely broke.
         let without_verdict = |outcome: Self| match outcome.exit == Exit::Fail.code() {
@@ -109,6 +110,7 @@ impl Outcome {
             return without_verdict(outcome);
         };
         outcome.moments = Coverage::read(&dir.path().join(Coverage::FILE)).unwrap_or_default();
+        outcome.crashes = Tally::read(dir.path());
         let file = std::fs::read(dir.path().join(VERDICT)).unwrap_or_default();
         let verdict: Result<VerdictFile, _> = match ended.unwritten {
             Some(said) => serde_json::from_value(said),
@@ -141,6 +143,28 @@ impl Outcome {
         outcome.symptoms = symptoms(&dir, &record, verdict.findings)?;
         outcome.version = record.meta.target_version;
         Ok(outcome)
+    }
+
+    /// Returns the runs beside this one, which have the further bugs of its crash states.
+    pub(crate) fn others(&self, store: &Store) -> Result<Vec<Self>, Failure> {
+        let read = |id: &String| {
+            let ended = Ended {
+                run: Some(id.clone()),
+                exit: self.exit,
+                ..Ended::default()
+            };
+            Ok(Self {
+                crashes: None,
+                calls: 0,
+                strikes: BTreeMap::new(),
+                ..Self::of(ended, store)?
+            })
+        };
+        self.crashes
+            .iter()
+            .flat_map(|it| &it.others)
+            .map(read)
+            .collect()
     }
 
     /// Returns true if the run ended with an error of its own, or could not heal its nodes.
@@ -196,7 +220,7 @@ pub(super) fn symptoms(
             continue;
         }
         let caveat = explained.get(&found.number);
-        let signature = signature(dir, &found, &entries).unwrap_or_default();
+        let signature = signature::of_finding(dir.path(), &found, &entries).unwrap_or_default();
         let documented = caveat.map(|_| "documented");
         let before = |fault: &&FaultSpan| fault.injected.is_some() && fault.began <= found.until;
         let after = faults.iter().filter(before);
@@ -227,26 +251,4 @@ pub(super) fn symptoms(
         }
     }
     Ok(all)
-}
-
-/// Returns the signature of a finding about a node, or of one whose code alone says too little.
-fn signature(dir: &RunDir, found: &FindingEntry, entries: &[Entry]) -> Option<String> {
-    // A wrong notice of progress has the same codes as a message that was skipped or repeated.
-    if found.code.contains("poll") && found.title.contains("progress") {
-        return Some("progress".to_owned());
-    }
-    let is_about = |node: &str| found.title.split(' ').next() == Some(node);
-    let mut entries = entries.iter().rev();
-    entries.find_map(|entry| match (found.code.as_str(), entry) {
-        (CRASHED, Entry::Exit(it)) if is_about(&it.exit.node) && it.exit.seen == found.until => {
-            of_exit(dir.path(), it)
-        }
-        (NO_RESTART, Entry::Exit(it)) if is_about(&it.exit.node) => of_exit(dir.path(), it),
-        (NO_RECOVERY, Entry::Recovery(it)) => {
-            // A system that passed its health check takes no writes, or has a replica that stays behind. The title says which.
-            let unwell = it.unwell.as_ref().filter(|it| is_about(&it.node));
-            Some(shape(unwell.map_or(&found.title, |it| &it.answer)))
-        }
-        _ => None,
-    })
 }

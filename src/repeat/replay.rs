@@ -192,8 +192,12 @@ impl Replay {
     /// Returns the script of faults: which fault begins when, and for how long. A configuration without a script is an error:
     /// the user has to run that configuration first, and then pass the resulting run to `schism shrink`.
     pub(crate) fn script(&self) -> Result<Vec<Line>, Failure> {
-        match self.config()?.schedule.arrangement {
+        match self.config()?.schedule.live.arrangement {
             Arrangement::Script(lines) => Ok(lines),
+            _ if self.is_of_crashes() => Err(Failure::usage(format!(
+                "{} is a single crash state, so there is nothing to shrink; `schism repro` starts the servers on it",
+                self.name
+            ))),
             _ => Err(Failure::usage(format!(
                 "{} has no fault script to shrink; run it first, then shrink that run",
                 self.name
@@ -219,6 +223,12 @@ impl Replay {
             .layers
             .set("run.filesystem", filesystem.word().into(), origin)?;
         Ok(other)
+    }
+
+    /// Returns whether the run has crash states in place of live faults.
+    pub(crate) fn is_of_crashes(&self) -> bool {
+        self.config()
+            .is_ok_and(|config| config.schedule.crashes.is_some())
     }
 
     /// Returns whether the power fails in this run.
@@ -267,7 +277,12 @@ impl Replay {
     pub(crate) fn recipe(&self, file: &Path) -> Result<String, Failure> {
         let mut layers = self.layers.clone();
         layers.set("run.seed", execute::seed_text(self.seed).into(), SHRINK)?;
-        Ok(recipe::text(&layers, &self.script()?, file)? + &self.wanted.comments())
+        let lines = if self.is_of_crashes() {
+            Vec::new()
+        } else {
+            self.script()?
+        };
+        Ok(recipe::text(&layers, &lines, file)? + &self.wanted.comments())
     }
 
     /// Writes the configuration and the seed to a file for `schism run`.

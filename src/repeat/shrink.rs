@@ -136,6 +136,11 @@ impl<'a> Search<'a> {
         episode: Option<Nanos>,
         options: &[String],
     ) -> Result<(), Stop> {
+        if whole.is_of_crashes() {
+            return self
+                .test(whole.clone(), "the crash state", Until::Measured)
+                .map(drop);
+        }
         let lines = whole.script()?;
         let last = last_episode(&lines, episode, whole.seen);
         if last != lines && self.with(whole, &last, Until::Hopeless)? {

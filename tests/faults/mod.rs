@@ -7,6 +7,7 @@
 )]
 
 mod busybox;
+mod crashes;
 #[expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"

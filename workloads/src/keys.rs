@@ -92,6 +92,13 @@ impl Keys {
         }
     }
 
+    /// Notes that a call has used `key`, which it may have got from another instance. The final calls then read it.
+    pub(crate) fn saw(&self, key: &Key) {
+        if let Key::Int(key) = key {
+            self.begun.0.fetch_max(key + 1, Relaxed);
+        }
+    }
+
     fn wear(&mut self, place: usize) {
         self.live[place].left -= 1;
         if self.live[place].left == 0 {

@@ -211,6 +211,10 @@ impl Generator<Protected> for Holder {
     }
 
     fn update(&mut self, _: &Context, event: &Event<Protected>) {
+        // After a crash, the generator is shown calls that it has not made in this order.
+        if let Moment::Invoke(ProtectedCall::Lock(LockCall { key: Some(key), .. }) | ProtectedCall::Read { key: Some(key) }) = &event.moment {
+            self.keys.lock().unwrap_or_else(PoisonError::into_inner).saw(key);
+        }
         match &event.moment {
             Moment::Invoke(ProtectedCall::Lock(call)) if call.op == LockOp::Release => {
                 self.token = None;

@@ -14,9 +14,12 @@ mod spoil;
 
 use std::{ffi::OsString, process::ExitCode};
 
+pub use fuse::crashes;
+
 /// Runs the helper that the first argument names, and returns its exit code. Returns `None` if there is no such helper.
 ///
 /// - `clock` makes processes see a wrong time.
+/// - `crashes` stays on a node of a lab, and starts its server on one directory after another.
 /// - `fuse` mounts a filesystem that can fail like a disk.
 /// - `moments` counts what a node does to its files and writes to its logs, and waits for one such moment.
 /// - `packets` delays, loses and damages packets.
@@ -28,6 +31,7 @@ pub fn node_main(args: &[OsString]) -> Option<ExitCode> {
     let (name, rest) = args.split_first()?;
     match name.to_str()? {
         "clock" => Some(clock::node_main(rest)),
+        "crashes" => Some(crashes::main(rest)),
         "ping" => Some(ping()),
         "power" => Some(power::main(rest)),
         "fuse" => Some(fuse::main(rest)),

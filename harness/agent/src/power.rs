@@ -34,7 +34,8 @@ pub(crate) fn main(args: &[OsString]) -> ExitCode {
     })
 }
 
-fn check() -> Result<(), Failure> {
+/// Checks that this is a node of a lab.
+pub(crate) fn check() -> Result<(), Failure> {
     let namespace = fs::read_link("/proc/1/ns/pid");
     let namespace = namespace.map_err(Failure::io("reading", "/proc/1/ns/pid".as_ref()))?;
     let words = fs::read("/proc/1/cmdline");

@@ -251,6 +251,10 @@ pub trait Processes: Send + Sync {
     fn environment_file(&self, _node: &Node) -> Option<String> {
         None
     }
+    /// Returns the daemon that [`start`](Self::start) starts, if it is one.
+    fn as_daemon(&self, _node: &Node) -> Option<crate::Daemon> {
+        None
+    }
     /// Returns whether the programs of the system read the clock without the C library, as programs in Go do. A preloaded library
     /// cannot fake the time for such a program.
     fn bypasses_libc(&self) -> bool {

@@ -203,6 +203,9 @@ impl<T: Daemons> Processes for T {
         let look = Command::script(include_str!("daemon/serves.sh"), [port.to_string()]);
         Some(look.root().idempotent())
     }
+    fn as_daemon(&self, node: &Node) -> Option<Daemon> {
+        Some(self.daemon(node))
+    }
     fn bypasses_libc(&self) -> bool {
         Daemons::bypasses_libc(self)
     }

@@ -13,6 +13,7 @@ mod quote;
 mod remote;
 mod ssh;
 mod sudo;
+mod token;
 mod upgrades;
 
 pub use capability::{
@@ -31,4 +32,5 @@ pub use node::Node;
 pub use quote::{Unquotable, quote};
 pub use remote::{Error, Remote, RemoteExt};
 pub use ssh::{Auth, Endpoint, HostKeys, Password, Ssh};
+pub use token::{pin_tokens, token};
 pub use upgrades::Upgrades;

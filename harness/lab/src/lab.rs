@@ -263,16 +263,17 @@ impl Lab {
     /// one thread, since Linux sets the network namespace per thread. Waits up to a second for other threads to end. Existing
     /// connections stay in the old network.
     pub fn enter_network(&self) -> Result<(), LabError> {
-        let refuse = |reason: String| LabError::Enter {
-            name: self.config().name.clone(),
-            reason,
-        };
         let threads = threads_after(Duration::from_secs(1))?;
         if threads > 1 {
-            return Err(refuse(format!(
+            return Err(self.refusal(format!(
                 "this process already has {threads} threads, and the others would stay outside that network"
             )));
         }
+        self.enter_network_in_thread()
+    }
+
+    /// Moves only this thread into the lab's control network, with the threads and processes that it starts from now on.
+    pub fn enter_network_in_thread(&self) -> Result<(), LabError> {
         let path = format!("/proc/{}/ns/net", self.supervisor.pid);
         let namespace = File::open(&path).map_err(LabError::io("opening", path))?;
         // This check must come after the namespace is opened. If the supervisor had ended before the open, its PID could have been
@@ -283,7 +284,12 @@ impl Lab {
             });
         }
         move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network))
-            .map_err(|errno| refuse(io::Error::from(errno).to_string()))
+            .map_err(|errno| self.refusal(io::Error::from(errno).to_string()))
+    }
+
+    fn refusal(&self, reason: String) -> LabError {
+        let name = self.config().name.clone();
+        LabError::Enter { name, reason }
     }
 
     fn order(&self, node: &str, request: fn(u8) -> Request) -> Result<(), LabError> {

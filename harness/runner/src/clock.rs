@@ -22,6 +22,13 @@ impl RunClock {
         }
     }
 
+    /// Returns a clock that was at zero at this instant.
+    pub fn since(zero: std::time::Instant) -> Self {
+        Self {
+            origin: zero.into(),
+        }
+    }
+
     /// Returns the time since the run began.
     pub fn now(&self) -> Nanos {
         // A u64 of nanoseconds lasts for 584 years.

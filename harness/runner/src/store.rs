@@ -195,8 +195,13 @@ impl Store {
             let _ = fs::remove_dir_all(&nascent);
             return Err(error);
         }
-        atomic::link(&self.root, "latest", &path)?;
-        Ok(RunDir::at(path, self.root.clone()))
+        let run = RunDir::at(path, self.root.clone());
+        self.make_latest(&run).map(|()| run)
+    }
+
+    /// Points the link `latest` at a run.
+    pub fn make_latest(&self, run: &RunDir) -> Result<(), Error> {
+        atomic::link(&self.root, "latest", run.path())
     }
 
     /// Returns all runs, the newest first. Skips directories that are not runs.

@@ -26,6 +26,7 @@ use crate::{
     headway::Headway,
     long,
     long::{Sieving, Sifted},
+    past::{Past, Sequel},
     revisions::Revisions,
     settings::Settings,
     sinks::{Calls, Live, Notices},
@@ -42,6 +43,9 @@ const FINAL_PHASE: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// The fewest and the most calls per second with which a workload goes on after the faults.
 const GOING_ON: (f64, f64) = (5.0, 50.0);
+
+/// The same after a crash, where each millisecond counts.
+const AFTER_A_CRASH: f64 = 2000.0;
 
 /// The shortest time for which a replica may lag at the end of a run, whatever the recovery time is.
 const LAG: Duration = Duration::from_secs(2);
@@ -79,6 +83,8 @@ pub trait AnyClients: Send {
     /// Returns the time at which the last write began that has succeeded. Returns `None` if there is none, or if the workload's writes
     /// say nothing about the health of the system.
     fn wrote(&self) -> Option<Nanos>;
+    /// Makes a write due although none has succeeded yet.
+    fn expect_writes(&self);
     /// Goes on with the workload on all nodes, for at most `within`, until a write succeeds that began no earlier than `since`. With
     /// `survey`, goes on until each node has answered or is silent. Returns what each node has done in all such phases with this `since`.
     fn write<'a>(
@@ -140,6 +146,8 @@ pub struct Setup<'a> {
     pub long_after: u64,
     /// The place where the workload's sieve is left when the clients are closed.
     pub sifted: Sifted,
+    /// The calls before a crash, if the clients continue after one. They then make only final calls and writes.
+    pub past: Option<Past<'a>>,
 }
 
 impl Setup<'_> {
@@ -332,43 +340,52 @@ fn driver<O: Codec>(
         fail_fast,
         long_after,
         sifted,
+        past,
         clients: count,
         ..
     } = setup;
     let journal =
         JournalSink::<O>::compressed_after(&dir.path().join(HISTORY), names.clone(), long_after)?;
-    let mut sinks: Vec<Box<dyn Sink<O>>> = vec![
-        Box::new(journal),
-        Box::new(counters.sink::<O>()),
-        Box::new(Notices::new(ui, &names)),
-        Box::new(Revisions::new(dir, long_after / 8)),
-    ];
-    if let Some(watch) = load.watch {
-        sinks.push(Box::new(Live::new(
-            watch,
-            sifting.is_some(),
-            ui,
-            fail_fast.clone(),
-        )));
-    }
-    if let Some(sifting) = sifting {
-        let sieving = Sieving::start(sifting, sifted, ui, fail_fast);
-        sinks.push(Box::new(sieving.map_err(|e| {
-            Failure::infrastructure(format!("cannot start threads: {e}"))
-        })?));
+    let calls = match &everywhere {
+        Some(everywhere) => everywhere.watching(load.calls),
+        None => load.calls,
+    };
+    let writing = Writing::new(calls, changes);
+    let mut sinks: Vec<Box<dyn Sink<O>>> = vec![Box::new(counters.sink::<O>())];
+    if let Some(past) = past {
+        sinks.push(Box::new(Sequel::new(
+            past,
+            (&names, workers),
+            &mut writing.calls(),
+            journal,
+        )?));
+    } else {
+        sinks.insert(0, Box::new(journal));
+        sinks.push(Box::new(Notices::new(ui, &names)));
+        sinks.push(Box::new(Revisions::new(dir, long_after / 8)));
+        if let Some(watch) = load.watch {
+            sinks.push(Box::new(Live::new(
+                watch,
+                sifting.is_some(),
+                ui,
+                fail_fast.clone(),
+            )));
+        }
+        if let Some(sifting) = sifting {
+            let sieving = Sieving::start(sifting, sifted, ui, fail_fast);
+            sinks.push(Box::new(sieving.map_err(|e| {
+                Failure::infrastructure(format!("cannot start threads: {e}"))
+            })?));
+        }
     }
     if ui.shows_calls() {
         sinks.push(Box::new(Calls::<O>::new(ui, &names)));
     }
     let node_count = nodes.len();
     let driver = Driver::new(Arc::new(clients), nodes, workers, limits, clock, sinks)?;
-    let calls = match &everywhere {
-        Some(everywhere) => everywhere.watching(load.calls),
-        None => load.calls,
-    };
-    let writing = Writing::new(calls, changes);
     let calls = writing.calls();
     let going_on = match rate {
+        _ if past.is_some() => AFTER_A_CRASH,
         Rate::Unlimited => GOING_ON.1,
         Rate::PerSecond(rate) => rate.clamp(GOING_ON.0, GOING_ON.1),
     };
@@ -423,6 +440,10 @@ impl<O: Codec> AnyClients for Typed<O> {
 
     fn wrote(&self) -> Option<Nanos> {
         self.writing.wrote()
+    }
+
+    fn expect_writes(&self) {
+        self.writing.expect_writes();
     }
 
     fn write<'a>(

@@ -30,6 +30,8 @@ pub struct Circumstances {
     pub faults: Vec<FaultSpan>,
     /// The power failures that took something. [`run`](crate::run) reads them.
     pub power_failures: Vec<history::fault::FaultEvent>,
+    /// The crash states that the run has tried, if it is such a run. [`run`](crate::run) reads them.
+    pub crashes: Option<crate::crashes::Tally>,
     /// The logs of the nodes.
     pub logs: Vec<NodeLog>,
     /// What was seen of the nodes' processes and data.
@@ -117,6 +119,12 @@ pub fn judge<O: Codec>(
     if circumstances.health.terms.is_some() || matches!(values.verdict, Verdict::Fail(_)) {
         of_nodes.insert(0, values);
     }
+    of_nodes.extend(
+        circumstances
+            .crashes
+            .as_ref()
+            .map(crate::crashes::Tally::check),
+    );
     let Circumstances {
         meta,
         faults,

@@ -7,6 +7,7 @@
 
 pub mod calls;
 pub mod clients;
+pub mod crashes;
 pub mod exit;
 pub mod headroom;
 mod headway;
@@ -19,6 +20,7 @@ mod measures;
 mod models;
 mod own;
 pub mod passwords;
+pub mod past;
 pub mod record;
 pub mod revisions;
 pub mod settings;
@@ -374,6 +376,7 @@ pub fn run(dir: &Path, circumstances: Circumstances) -> Result<Judged, Failure> 
 fn run_here(dir: &Path, mut circumstances: Circumstances) -> Result<Judged, Failure> {
     let events = record::fault_events(&dir.join(record::FAULTS))?;
     circumstances.power_failures = taken::power_failures(events);
+    circumstances.crashes = crashes::Tally::read(dir);
     let subject = named(&circumstances.meta.workload)?;
     let expect = subject.expectation(Some(&circumstances.meta.expectation))?;
     let ask = Ask {

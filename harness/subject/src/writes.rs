@@ -78,6 +78,11 @@ impl<O: Operation> Writing<O> {
         }
     }
 
+    /// Acts as if a write had succeeded at the start of the run, so that another one is due.
+    pub(crate) fn expect_writes(&self) {
+        self.lock().wrote.get_or_insert_default();
+    }
+
     /// Returns the time at which the last write began that has succeeded.
     pub(crate) fn wrote(&self) -> Option<Nanos> {
         self.lock().wrote

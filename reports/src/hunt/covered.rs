@@ -23,6 +23,10 @@ pub struct Covered {
     pub calls: u64,
     /// The number of verified faults of each kind.
     pub strikes: BTreeMap<String, u64>,
+    /// The number of crash states that got a verdict.
+    pub states: u64,
+    /// The clusters of which a recording's crash states were all tried, without a new bug.
+    pub exhausted: BTreeSet<String>,
 }
 
 impl Covered {
@@ -33,6 +37,8 @@ impl Covered {
             *self.kinds.entry(kind.clone()).or_default() |= is_possible;
         }
         self.calls += other.calls;
+        self.states += other.states;
+        self.exhausted.extend(other.exhausted.iter().cloned());
         for (kind, strikes) in &other.strikes {
             *self.strikes.entry(kind.clone()).or_default() += strikes;
         }
@@ -40,6 +46,12 @@ impl Covered {
 }
 
 impl Hunt {
+    /// Says how many crash states were tried, if any.
+    pub(super) fn states(&self) -> Option<String> {
+        let states = self.covered.as_ref()?.states;
+        (states > 0).then(|| count(states, "crash state", "crash states"))
+    }
+
     /// Returns what was covered and what was not, as lines with a label each. Records of early releases have none.
     pub fn coverage(&self, map: &Map) -> Vec<(&'static str, String)> {
         let Some(covered) = &self.covered else {
@@ -71,6 +83,7 @@ impl Hunt {
                 count(covered.strikes.values().sum(), "strike", "strikes"),
                 named(" (", strikes, ")")
             ),
+            self.states().unwrap_or_default(),
         ];
         let moments = match map.len() - struck(map) {
             0 => String::new(),
@@ -87,8 +100,10 @@ impl Hunt {
         ];
         let impossible = covered.kinds.keys().filter(|kind| !kinds.contains(kind));
         let impossible = [named("faults: ", impossible, "")];
+        let exhausted = [named("the crash states of ", &covered.exhausted, "")];
         let lines = [
             ("covered", &done[..]),
+            ("exhausted", &exhausted[..]),
             ("no verdict on", &in_vain[..]),
             ("never tried", &never[..]),
             ("not possible", &impossible[..]),

@@ -102,6 +102,12 @@ pub(super) const CODES: &[Code] = &[
     ),
     of(
         RUN,
+        subject::crashes::UNDECIDED,
+        "no crash state was tried, or the trial of one ended without a verdict",
+        "read log.txt and the logs of the nodes; raise run.settle or run.time",
+    ),
+    of(
+        RUN,
         "machine/out-of-memory",
         "the kernel killed a process of the system because the machine had no memory left, so the run says nothing about the system",
         "give the nodes more memory, or use fewer nodes",

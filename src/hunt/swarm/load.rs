@@ -33,6 +33,9 @@ fn weight(workload: &str, manner: Manner) -> f64 {
         (ListAppend::NAME, Manner::Contention) => 20.0,
         (RwRegister::NAME, Manner::Contention) => 3.0,
         (_, Manner::Contention) => 0.5,
+        // In these, the reads after a crash show every write that was lost or made twice.
+        (ListAppend::NAME | Sets::NAME | Queues::NAME | Logs::NAME, Manner::Crashes) => 8.0,
+        (_, Manner::Crashes) => 1.0,
         // These follow the state of a node while it is replaced by a snapshot.
         (Watches::NAME | Logs::NAME | Queues::NAME, Manner::Behind) => 6.0,
         (ListAppend::NAME | Watches::NAME | Queues::NAME, _) => 3.0,

@@ -1,9 +1,10 @@
 //! Draws the configuration of each cluster. Clusters differ on purpose, and each leaves many features out: a feature that is always
 //! on hides the bugs that need its absence (Groce et al., "Swarm testing", 2012). What the user has set is never drawn.
 
+mod crashes;
 mod load;
 
-use std::{path::PathBuf, time::Duration};
+use std::{collections::BTreeSet, path::PathBuf, time::Duration};
 
 use control::Node;
 use generator::Seed;
@@ -13,6 +14,7 @@ use reports::hunt::Covered;
 use serde_json::json;
 use subject::exit::Failure;
 
+pub(super) use self::crashes::Turn;
 use super::{
     deck::{Deck, name},
     setup::Setup,
@@ -31,6 +33,8 @@ pub(super) const HUNT: Origin = Origin::Flag("schism hunt");
 const WORKLOAD: &str = "workload";
 /// The name under which the deck counts setups.
 pub(super) const SETUP: &str = "setup";
+/// The same for crash states.
+pub(super) const CRASHES_SETUP: &str = "setup of crashes";
 /// The number of draws that the target may refuse in a row.
 const PATIENCE: usize = 100;
 /// The share of a search's episodes that strike at a random time.
@@ -62,6 +66,10 @@ pub(super) struct Situation<'a> {
     pub(super) overhead: Duration,
     /// The longest time for a workload.
     pub(super) longest: Duration,
+    /// What is known about crash states.
+    pub(super) turn: Turn<'a>,
+    /// Whether they have had less than their share of the time.
+    pub(super) crashes_are_due: bool,
 }
 
 /// A cluster to run.
@@ -76,6 +84,8 @@ pub(super) struct Plan {
     pub(super) what: String,
     /// The options of the target that were drawn.
     pub(super) options: Vec<String>,
+    /// For crash states, the name under which the hunt remembers that it has tried them all.
+    pub(super) crashes: Option<String>,
     manner: Manner,
 }
 
@@ -83,7 +93,7 @@ impl Plan {
     /// Describes the cluster as if it had only these kinds of fault. An empty list changes nothing.
     pub(super) fn what_with(&self, kinds: &[String]) -> String {
         match Config::of(&self.layers) {
-            Ok(config) if !kinds.is_empty() => {
+            Ok(config) if !kinds.is_empty() && self.crashes.is_none() => {
                 what(&config, self.nodes, self.manner, &kinds.join("+"))
             }
             _ => self.what.clone(),
@@ -151,18 +161,40 @@ impl Swarm {
         ground
     }
 
-    /// Draws the next cluster.
+    /// Draws the next cluster. A hunt begins with crash states even if all were tried before, because the program may have changed.
     pub(super) fn draw(&self, deck: &mut Deck, now: &Situation<'_>) -> Result<Plan, Failure> {
-        let mut drawn = self.attempt(deck, now);
-        for _ in 1..PATIENCE {
-            drawn = drawn.or_else(|_| self.attempt(deck, now));
+        let none = BTreeSet::new();
+        let anew = Turn {
+            exhausted: &none,
+            ..now.turn
+        };
+        let turns = match self.can_crash() && now.crashes_are_due {
+            _ if self.only_crashes() => vec![Some(now.turn), Some(anew)],
+            true if now.turn.is_first => vec![Some(now.turn), Some(anew), None],
+            true => vec![Some(now.turn), None],
+            false => vec![None],
+        };
+        let mut drawn = Err(Failure::usage("nothing was drawn"));
+        for (mut turn, number) in turns
+            .into_iter()
+            .flat_map(|turn| (0..PATIENCE).map(move |number| (turn, number)))
+        {
+            turn.iter_mut().for_each(|it| it.is_first &= number == 0);
+            drawn = drawn.or_else(|_| self.attempt(deck, now, turn));
         }
         drawn
     }
 
-    fn attempt(&self, deck: &mut Deck, now: &Situation<'_>) -> Result<Plan, Failure> {
+    /// Draws a cluster: one for crash states if they have a `turn`.
+    fn attempt(
+        &self,
+        deck: &mut Deck,
+        now: &Situation<'_>,
+        turn: Option<Turn<'_>>,
+    ) -> Result<Plan, Failure> {
         let mut layers = self.layers.clone();
-        let (setup, nodes, drawn) = self.setup(deck)?;
+        let (number, nodes, drawn) = self.setup(deck, turn)?;
+        let setup = &self.setups[number];
         if let Some(LabChoice::Nodes(_)) = self.config.cluster.lab {
             layers.set("cluster.lab", nodes.into(), HUNT)?;
         }
@@ -199,9 +231,38 @@ impl Swarm {
             abilities: &abilities,
             restart: software.map_or(0, |it| it.restarts_within.as_secs()),
         };
-        let manner = self.manner(deck, setup, &stress);
+        let manner = turn.map_or_else(|| self.manner(deck, setup, &stress), |_| Manner::Crashes);
         self.tiny(deck, manner, &mut layers)?;
         self.workload(deck, (setup, version), (&abilities, manner), &mut layers)?;
+        let crashes = match turn {
+            Some(turn) => Some(self.crashes(deck, &turn, (number, &stress), &mut layers)?),
+            None => self
+                .live(deck, now, (manner, &stress), &mut layers)
+                .map(|()| None)?,
+        };
+        let config = Config::of(&layers)?;
+        Ok(Plan {
+            what: what(&config, nodes, manner, &config.faults.name()),
+            workload: config.workload.0,
+            seed: deck.seed(),
+            layers,
+            nodes,
+            setup: drawn,
+            options,
+            crashes,
+            manner,
+        })
+    }
+
+    /// Sets the faults, the load and the schedule of a cluster with live faults.
+    fn live(
+        &self,
+        deck: &mut Deck,
+        now: &Situation<'_>,
+        (manner, stress): (Manner, &Stress<'_>),
+        layers: &mut Layers,
+    ) -> Result<(), Failure> {
+        let nodes = stress.nodes;
         let faults = match manner {
             Manner::Contention | Manner::Routine => json!("none"),
             _ => stress.faults(deck, manner),
@@ -209,10 +270,10 @@ impl Swarm {
         // A server that does not sync what it writes at its first start fails at every power loss, which hides its other bugs.
         let ages = [("old", 3.0), ("new", 1.0)];
         if faults.get(Kind::LoseUnsynced.word()).is_some() && deck.word("age", &ages) == "old" {
-            self.put(&mut layers, "run.synced_start", true)?;
+            self.put(layers, "run.synced_start", true)?;
         }
-        self.put(&mut layers, "faults", faults)?;
-        let flat_out = self.load(deck, manner, &mut layers)?;
+        self.put(layers, "faults", faults)?;
+        let flat_out = self.load(deck, manner, layers)?;
         let seconds = match manner {
             Manner::Contention => 10,
             Manner::Routine if nodes > 1 && stress.has(Kind::Upgrade) => 60,
@@ -226,8 +287,8 @@ impl Swarm {
         let time = Duration::from_secs(seconds);
         let time = longer.clamp(time, time * 4).min(now.longest);
         let time = Time(Duration::from_secs(time.as_secs().max(2)));
-        self.put(&mut layers, "run.time", time.to_string())?;
-        self.put(&mut layers, "run.fail_fast", true)?;
+        self.put(layers, "run.time", time.to_string())?;
+        self.put(layers, "run.fail_fast", true)?;
         match manner {
             Manner::Search | Manner::Behind => {
                 let mut search =
@@ -235,26 +296,16 @@ impl Swarm {
                 if manner == Manner::Behind {
                     search["lag"] = json!(LAG);
                 }
-                self.put(&mut layers, "schedule", json!({ "search": search }))?;
+                self.put(layers, "schedule", json!({ "search": search }))?;
             }
             Manner::Blind => {
                 let schedule = deck.word("schedule", &[("overlapping", 2.0), ("mix", 1.0)]);
-                self.put(&mut layers, "schedule", schedule)?;
+                self.put(layers, "schedule", schedule)?;
             }
-            Manner::Routine => self.put(&mut layers, "schedule", stress.routine(deck))?,
-            Manner::Contention => {}
+            Manner::Routine => self.put(layers, "schedule", stress.routine(deck))?,
+            Manner::Contention | Manner::Crashes => {}
         }
-        let config = Config::of(&layers)?;
-        Ok(Plan {
-            what: what(&config, nodes, manner, &config.faults.name()),
-            workload: config.workload.0,
-            seed: deck.seed(),
-            layers,
-            nodes,
-            setup: drawn,
-            options,
-            manner,
-        })
+        Ok(())
     }
 
     /// Returns true if neither the user nor the target has set this value. The target's default workload is only a suggestion.
@@ -277,9 +328,13 @@ impl Swarm {
         }
     }
 
-    /// Draws a setup and a number of nodes. Setups that agree with the user's settings come first. Also returns the deck's name for
-    /// the choice.
-    fn setup(&self, deck: &mut Deck) -> Result<(&Setup, usize, String), Failure> {
+    /// Draws the number of a setup and a number of nodes. Setups that agree with the user's settings come first. Also returns the deck's
+    /// name for the choice.
+    fn setup(
+        &self,
+        deck: &mut Deck,
+        turn: Option<Turn<'_>>,
+    ) -> Result<(usize, usize, String), Failure> {
         let sizes = match self.config.cluster.lab {
             Some(LabChoice::Nodes(most)) => 1..=usize::from(most),
             _ => self.survey.nodes.len()..=self.survey.nodes.len(),
@@ -302,8 +357,12 @@ impl Swarm {
         }
         let best = all.iter().map(|(distance, ..)| *distance).min();
         all.retain(|(distance, ..)| Some(*distance) == best);
+        // A single server starts on a state in a fraction of the time that a cluster needs.
+        let fewest = all.iter().map(|(.., nodes)| *nodes).min();
+        all.retain(|(.., nodes)| turn.is_none_or(|it| !it.is_first) || Some(*nodes) == fewest);
         let named = all.iter().map(|(_, number, nodes)| {
             let size = match nodes {
+                1 if turn.is_some() => 4.0,
                 1 => 1.5,
                 3 => 2.0,
                 _ => 1.0,
@@ -313,9 +372,10 @@ impl Swarm {
         });
         let named = Vec::from_iter(named);
         let none = || Failure::usage(format!("{} has no safe setup", self.target.name));
-        let at = deck.position(SETUP, named.clone()).ok_or_else(none)?;
+        let setting = turn.map_or(SETUP, |_| CRASHES_SETUP);
+        let at = deck.position(setting, named.clone()).ok_or_else(none)?;
         let (_, number, nodes) = all[at];
-        Ok((&self.setups[number], nodes, named[at].0.clone()))
+        Ok((number, nodes, named[at].0.clone()))
     }
 
     /// Returns how many of the user's settings a setup does not allow.
@@ -349,7 +409,7 @@ impl Swarm {
             return Ok(());
         }
         let share = match manner {
-            Manner::Behind => "all",
+            Manner::Behind | Manner::Crashes => "all",
             // Frequent snapshots replace the state that the work has left.
             Manner::Routine => deck.word("tiny in turn", &[("all", 1.0), ("none", 2.0)]),
             _ => deck.word("tiny", &[("all", 3.0), ("some", 3.0), ("none", 1.5)]),
@@ -449,20 +509,19 @@ fn what(config: &Config, nodes: usize, manner: Manner, faults: &str) -> String {
         Manner::Blind => faults.to_owned(),
         Manner::Routine => format!("{faults} in turn"),
         Manner::Contention => "no faults".to_owned(),
+        Manner::Crashes => format!("{faults} at every file operation"),
     });
     parts.join(", ")
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use serde_yaml::Value;
 
     use super::*;
     use crate::hunt::deck::Drawn;
 
-    fn plans(target: &str, set: &[(&str, Value)], count: usize) -> (Swarm, Vec<Plan>) {
+    fn swarm(target: &str, set: &[(&str, Value)]) -> Swarm {
         let mut layers = Layers::defaults();
         let first = [("target.adapter", target.into()), ("cluster.lab", 3.into())];
         for (path, value) in first.iter().chain(set) {
@@ -472,17 +531,37 @@ mod tests {
         let survey = Survey {
             faults: Kind::ALL.to_vec(),
             nodes: ["n1", "n2", "n3"].map(String::from).into(),
+            abilities: Abilities {
+                has_states: true,
+                ..Abilities::default()
+            },
             ..Survey::default()
         };
         swarm.learn(survey).unwrap();
-        let now = Situation {
+        swarm
+    }
+
+    fn situation(exhausted: &BTreeSet<String>, is_first: bool) -> Situation<'_> {
+        let longest = Duration::from_secs(60);
+        Situation {
             version: Some("1000"),
             avoid: &[],
             overhead: Duration::ZERO,
-            longest: Duration::from_secs(60),
-        };
+            longest,
+            turn: Turn {
+                exhausted,
+                is_first,
+                longest,
+                fail_fast: false,
+            },
+            crashes_are_due: true,
+        }
+    }
+
+    fn plans(target: &str, set: &[(&str, Value)], count: usize) -> (Swarm, Vec<Plan>) {
+        let (swarm, none) = (swarm(target, set), BTreeSet::new());
         let mut deck = Deck::new(Seed(7), Drawn::new());
-        let plans = (0..count).map(|_| swarm.attempt(&mut deck, &now));
+        let plans = (0..count).map(|_| swarm.attempt(&mut deck, &situation(&none, false), None));
         let plans = plans.map(|plan| plan.unwrap_or_else(|e| panic!("{target}: {e}")));
         let plans = plans.collect();
         (swarm, plans)
@@ -530,5 +609,43 @@ mod tests {
         assert_eq!(values(|c| c.run.synced_start.to_string()).len(), 2);
         let nodes = BTreeSet::from_iter(plans.iter().map(|plan| plan.nodes));
         assert_eq!(nodes, [1, 3].into());
+    }
+
+    #[cfg(feature = "etcd")]
+    #[test]
+    fn crash_states_come_first_and_each_cluster_has_its_turn_until_it_is_exhausted() {
+        let (swarm, mut exhausted) = (
+            swarm("etcd", &[("workload", "set-full".into())]),
+            BTreeSet::new(),
+        );
+        let mut deck = Deck::new(Seed(7), Drawn::new());
+        let mut draw = |exhausted: &BTreeSet<String>, is_first| {
+            swarm
+                .draw(&mut deck, &situation(exhausted, is_first))
+                .unwrap()
+        };
+        let rounds = |plan: &Plan| {
+            plan.layers
+                .config()
+                .unwrap()
+                .schedule
+                .crashes
+                .unwrap()
+                .rounds
+                .unwrap()
+                .get()
+        };
+        let (first, again) = (draw(&exhausted, true), draw(&exhausted, true));
+        assert_eq!(
+            first.crashes.as_deref(),
+            Some("set-full on 1 with kill+lose-unsynced")
+        );
+        assert_eq!((rounds(&first), rounds(&again)), (8, 32));
+        exhausted.extend(first.crashes);
+        let second = draw(&exhausted, true);
+        assert_eq!(second.nodes, 3);
+        exhausted.extend(second.crashes);
+        assert_eq!(draw(&exhausted, false).crashes, None);
+        assert!(draw(&exhausted, true).crashes.is_some());
     }
 }

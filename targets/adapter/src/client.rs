@@ -209,11 +209,7 @@ impl Target<history::Register> for AdapterTarget {
 
 /// Creates a random name that no other run has.
 fn unused_space() -> String {
-    let mut random = [0; 6];
-    // If `getrandom` failed, two runs could get the same name. Ignore the error anyway: no known machine lacks random numbers.
-    let _ = rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty());
-    let digits: String = random.iter().map(|byte| format!("{byte:02x}")).collect();
-    format!("s{digits}")
+    format!("s{}", &control::token()[20..])
 }
 
 /// A client of one node.

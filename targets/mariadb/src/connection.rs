@@ -76,7 +76,7 @@ impl Access {
 
     /// Returns the access to servers that schism will start, and the new random password of their user.
     pub(crate) fn of_new_servers(nodes: &[Node], release: &Release) -> (Arc<Self>, Password) {
-        let password = Password::new(format!("{:032x}", rand::random::<u128>()));
+        let password = Password::new(control::token());
         let access = Self {
             servers: Server::on_each(nodes, PORT),
             login: Login {

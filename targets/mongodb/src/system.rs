@@ -59,7 +59,7 @@ impl Mongodb {
 
     /// Returns the system like [`new`](Self::new), with the release and the settings that the user chose.
     pub(crate) fn of_release(nodes: Vec<Node>, release: Release) -> Self {
-        let key = Password::new(format!("{:032x}", rand::random::<u128>()));
+        let key = Password::new(control::token());
         let login = Login {
             user: Some(MEMBER.to_owned()),
             password: Some(key.clone()),

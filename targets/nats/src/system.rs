@@ -81,7 +81,7 @@ impl Nats {
     }
 
     pub(crate) fn deployed(nodes: Vec<Node>, options: &Options, release: Release) -> Self {
-        let password = Password::new(format!("{:032x}", rand::random::<u128>()));
+        let password = Password::new(control::token());
         let access = |user: &str| {
             let login = Login {
                 user: Some(user.to_owned()),

@@ -140,7 +140,7 @@ impl Postgres {
     ) -> Result<Self, String> {
         let release = software::with_upgrade(release, &options)?;
         let segment = Settings::chosen(&release).segment()?;
-        let password = Password::new(format!("{:032x}", rand::random::<u128>()));
+        let password = Password::new(control::token());
         let login = Login {
             user: None,
             password: Some(password.clone()),

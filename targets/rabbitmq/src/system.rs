@@ -84,7 +84,7 @@ impl Rabbitmq {
 
     /// Returns the system like [`new`](Self::new), in this release.
     pub(crate) fn of(release: Release, nodes: Vec<Node>, options: &Options) -> Self {
-        let secret = || Password::new(format!("{:032x}", rand::random::<u128>()));
+        let secret = || Password::new(control::token());
         let password = secret();
         let login = Login {
             user: Some(USER.to_owned()),

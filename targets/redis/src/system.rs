@@ -114,7 +114,7 @@ impl Redis {
         replicas: usize,
     ) -> Self {
         let nodes: Vec<Node> = nodes.into_iter().map(by_number).collect();
-        let password = Password::new(format!("{:032x}", rand::random::<u128>()));
+        let password = Password::new(control::token());
         let login = Login {
             user: None,
             password: Some(password.clone()),

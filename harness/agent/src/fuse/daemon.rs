@@ -5,6 +5,7 @@ use std::{
     fs::File,
     io,
     os::{fd::AsRawFd, unix::net::UnixListener},
+    path::Path,
     sync::{
         Arc, Weak,
         atomic::{AtomicBool, Ordering},
@@ -23,6 +24,7 @@ use rustix::{
 
 use super::{
     control::{self, Answer, Request},
+    crashes::Recorder,
     filesystem::Fuse,
     mount::{Place, SOURCE},
     nodes::by_descriptor,
@@ -75,37 +77,49 @@ pub(super) fn serve(place: Place, terms: Terms) -> io::Result<()> {
     Ok(())
 }
 
+/// Mounts the filesystem over a directory. It answers once the session runs.
+pub(super) fn mount_over(
+    dir: &Path,
+    terms: Terms,
+    faults: (Arc<Rules>, Arc<Traps>),
+    recorder: Option<Arc<Recorder>>,
+) -> io::Result<(Arc<State>, Session<Fuse>)> {
+    let mut config = Config::default();
+    // Nothing delays the requests of a recording.
+    config.n_threads = Some(if recorder.is_some() { 2 } else { THREADS });
+    let flags = OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC;
+    let top = rustix::fs::open(dir, flags, Mode::empty())?;
+    let (stale, to_drop) = mpsc::channel();
+    let state = Arc::new(State::new(top, terms, faults, stale, recorder)?);
+    // If fuser made the mount, it would unmount the directory when the session ends, whatever is mounted there by then.
+    let device = File::options().read(true).write(true).open("/dev/fuse")?;
+    let fd = device.as_raw_fd();
+    let options =
+        format!("fd={fd},rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other");
+    let flags = MountFlags::NOSUID | MountFlags::NODEV | MountFlags::NOATIME;
+    mount(
+        SOURCE,
+        dir,
+        "fuse",
+        flags,
+        CString::new(options)?.as_c_str(),
+    )?;
+    let session = Session::from_fd(
+        Fuse::new(state.clone()),
+        device.into(),
+        SessionACL::All,
+        config,
+    )?;
+    let (tended, notifier) = (Arc::downgrade(&state), session.notifier());
+    std::thread::spawn(move || tend(&tended, &to_drop, &notifier));
+    Ok((state, session))
+}
+
 impl Daemon {
     #[expect(clippy::print_stderr, reason = "it is the log of this process")]
     fn mount(&mut self) -> io::Result<()> {
-        let flags = OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC;
-        let top = rustix::fs::open(&self.place.dir, flags, Mode::empty())?;
-        let (stale, to_drop) = mpsc::channel();
-        let state = Arc::new(State::new(top, self.terms, self.faults.clone(), stale)?);
-        // If fuser made the mount, it would unmount the directory when the session ends, whatever is mounted there by then.
-        let device = File::options().read(true).write(true).open("/dev/fuse")?;
-        let fd = device.as_raw_fd();
-        let options =
-            format!("fd={fd},rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other");
-        let flags = MountFlags::NOSUID | MountFlags::NODEV | MountFlags::NOATIME;
-        mount(
-            SOURCE,
-            &self.place.dir,
-            "fuse",
-            flags,
-            CString::new(options)?.as_c_str(),
-        )?;
-        let mut config = Config::default();
-        config.n_threads = Some(THREADS);
-        let session = Session::from_fd(
-            Fuse::new(state.clone()),
-            device.into(),
-            SessionACL::All,
-            config,
-        )?;
+        let (state, session) = mount_over(&self.place.dir, self.terms, self.faults.clone(), None)?;
         let (kernel, is_replaced) = (session.notifier(), Arc::new(AtomicBool::new(false)));
-        let (tended, notifier) = (Arc::downgrade(&state), session.notifier());
-        std::thread::spawn(move || tend(&tended, &to_drop, &notifier));
         let goes_on = is_replaced.clone();
         let session = std::thread::spawn(move || {
             let ended = session.run();

@@ -21,6 +21,7 @@ use rustix::{
 };
 
 use super::{
+    crashes::Tap,
     image::{Change, Image, Pending},
     nodes::by_descriptor,
     survival::{self, Survive, survivors},
@@ -37,6 +38,7 @@ pub(super) struct Content {
     /// The time of the last change, if the disk does not have this time yet.
     changed: Option<SystemTime>,
     held: Held,
+    tap: Option<Tap>,
     /// The number of open handles.
     pub(super) opens: u64,
     /// Whether the writes that were given up leave the cache when the last handle is closed.
@@ -83,7 +85,11 @@ pub(super) struct Loss {
 
 impl Content {
     /// Opens the content of the file that the descriptor `at` refers to. `held` counts the unsynced bytes of all files.
-    pub(super) fn open(at: BorrowedFd<'_>, held: Arc<AtomicU64>) -> io::Result<Self> {
+    pub(super) fn open(
+        at: BorrowedFd<'_>,
+        held: Arc<AtomicU64>,
+        tap: Option<Tap>,
+    ) -> io::Result<Self> {
         let disk = reopen(at, OFlags::RDONLY)?;
         Ok(Self {
             image: Image::new(disk.metadata()?.len()),
@@ -91,6 +97,7 @@ impl Content {
             writable: false,
             changed: None,
             held: Held { own: 0, all: held },
+            tap,
             opens: 0,
             evicts: false,
             awaited: HashMap::new(),
@@ -137,6 +144,7 @@ impl Content {
     /// Changes the file in memory only.
     pub(super) fn change(&mut self, pending: Pending) {
         self.held.set(self.held.own + pending.change.bytes());
+        self.tap.iter().for_each(|tap| tap.changed(&pending));
         self.image.change(pending);
         self.changed = Some(SystemTime::now());
     }
@@ -165,6 +173,7 @@ impl Content {
         if let Some(changed) = self.changed.take_if(|_| rest.is_empty()) {
             set_modified(&self.disk, changed)?;
         }
+        self.tap.iter().for_each(|tap| tap.settled(&taken, &rest));
         self.image.settled(self.disk.metadata()?.len(), rest);
         self.count();
         Ok(taken.iter().rfind(|one| one.journaled).map(|one| one.at))

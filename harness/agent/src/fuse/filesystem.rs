@@ -136,6 +136,7 @@ impl Fuse {
         }
         let (node, attributes) = self.entry(&parent, name)?;
         node.past().created = true;
+        self.state.record(|recorder| recorder.attributes(&node));
         Ok((node, attributes))
     }
 
@@ -270,6 +271,9 @@ impl Filesystem for Fuse {
             if uid.is_some() || gid.is_some() {
                 let (uid, gid) = (uid.map(fs::Uid::from_raw), gid.map(fs::Gid::from_raw));
                 fs::chownat(node.at(), "", uid, gid, AtFlags::EMPTY_PATH)?;
+            }
+            if mode.or(uid).or(gid).is_some() {
+                self.state.record(|recorder| recorder.attributes(&node));
             }
             if let Some(to) = size {
                 self.pass(req, Step::Truncate, &node)?;
@@ -600,6 +604,7 @@ impl Filesystem for Fuse {
             self.state
                 .rules
                 .strike(Op::Sync, || self.state.nodes.path(&node))?;
+            self.state.record(|recorder| recorder.sync(&node));
             self.state.commit(self.state.names.last_of(&node, false))?;
             std::fs::File::open(by_descriptor(node.at()))?.sync_all()
         };

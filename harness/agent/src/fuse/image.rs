@@ -7,14 +7,17 @@
 
 use std::{collections::BTreeMap, io, ops::Range, sync::Arc, time::Instant};
 
+use serde::{Deserialize, Serialize};
+
 /// A change to the content of a file.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) enum Change {
     /// Writes these bytes.
     Write {
         /// The position of the first byte.
         at: u64,
         /// The bytes.
+        #[serde(with = "super::crashes::bytes")]
         data: Arc<[u8]>,
     },
     /// Truncates the file, or extends it with zeros.
@@ -49,7 +52,7 @@ impl Change {
     }
 
     /// Returns the part of a write that is within this range.
-    fn part(&self, range: Range<u64>) -> Option<Self> {
+    pub(super) fn part(&self, range: Range<u64>) -> Option<Self> {
         let (Self::Write { at, data }, Some(own)) = (self, self.written()) else {
             return None;
         };

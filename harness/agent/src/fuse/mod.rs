@@ -9,6 +9,7 @@
 //! is in its old place. With `mount --real`, ext4 or XFS in an image decides what a power failure takes.
 
 mod control;
+pub mod crashes;
 mod daemon;
 mod file;
 mod filesystem;

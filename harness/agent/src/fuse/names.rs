@@ -9,7 +9,7 @@ use std::{
     fs::File,
     io,
     path::{Path, PathBuf},
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
@@ -20,6 +20,7 @@ use rustix::{
 };
 
 use super::{
+    crashes::Recorder,
     nodes::{Node, Nodes, by_descriptor},
     probe::is_ours,
     taken::{Deed, Undone},
@@ -41,9 +42,11 @@ pub(super) enum Naming<'a> {
     Rename(Name<'a>, Name<'a>, RenameFlags),
 }
 
-/// The journal. It is `None` until [`Names::keep`] is called: all changes are then durable at once.
-#[derive(Default)]
-pub(super) struct Names(Mutex<Option<VecDeque<Entry>>>);
+pub(super) struct Names {
+    /// It is `None` until [`Names::keep`] is called: all changes are then durable at once.
+    journal: Mutex<Option<VecDeque<Entry>>>,
+    recorder: Option<Arc<Recorder>>,
+}
 
 struct Entry {
     at: Instant,
@@ -70,12 +73,27 @@ enum Undo {
 }
 
 impl Names {
+    /// Returns the names of a new mount. With a recorder, the journal is kept from the start.
+    pub(super) fn new(recorder: Option<Arc<Recorder>>) -> Self {
+        let journal = Mutex::new(recorder.is_some().then(VecDeque::new));
+        Self { journal, recorder }
+    }
+
     fn lock(&self) -> MutexGuard<'_, Option<VecDeque<Entry>>> {
-        let mut journal = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut journal = self.journal.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(journal) = journal.as_mut() {
-            journal.drain(..journal.partition_point(|entry| entry.at.elapsed() >= COMMIT));
+            self.drain(journal, |entry| entry.at.elapsed() >= COMMIT);
         }
         journal
+    }
+
+    /// Makes the first entries durable.
+    fn drain(&self, journal: &mut VecDeque<Entry>, is_due: impl Fn(&Entry) -> bool) {
+        let count = journal.partition_point(is_due);
+        journal.drain(..count);
+        if let Some(recorder) = self.recorder.as_ref().filter(|_| count > 0) {
+            recorder.committed(journal.len());
+        }
     }
 
     /// Starts the journal.
@@ -122,6 +140,7 @@ impl Names {
             },
         };
         work()?;
+        self.recorder.iter().for_each(|it| it.named(naming));
         let files = names
             .iter()
             .flat_map(|(dir, name)| fs::statat(dir.at(), *name, AtFlags::SYMLINK_NOFOLLOW));
@@ -166,7 +185,7 @@ impl Names {
     /// Makes the changes up to this time durable.
     pub(super) fn commit(&self, until: Instant) {
         if let Some(journal) = self.lock().as_mut() {
-            journal.drain(..journal.partition_point(|entry| entry.at <= until));
+            self.drain(journal, |entry| entry.at <= until);
         }
     }
 

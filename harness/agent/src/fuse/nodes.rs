@@ -61,6 +61,10 @@ impl Node {
     pub(super) fn inode(&self) -> u64 {
         self.key.1
     }
+    /// Returns the device and the inode number of the file on the disk.
+    pub(super) fn key(&self) -> (u64, u64) {
+        self.key
+    }
     /// Locks and returns the content. The content is `None` if the file is not open and has no unsynced changes.
     pub(super) fn content(&self) -> MutexGuard<'_, Option<Content>> {
         self.content.lock().unwrap_or_else(PoisonError::into_inner)
@@ -247,7 +251,7 @@ pub(super) fn owned_by(parent: &Node, name: &OsStr, uid: u32, gid: u32) -> io::R
     )?)
 }
 
-fn key(stat: &Stat) -> (u64, u64) {
+pub(super) fn key(stat: &Stat) -> (u64, u64) {
     (stat.st_dev, stat.st_ino)
 }
 

@@ -23,6 +23,7 @@ use rustix::{fd::OwnedFd, fs::FallocateFlags};
 use serde::{Deserialize, Serialize};
 
 use super::{
+    crashes::Recorder,
     file::{self, Content, PAGE},
     image::{Change, Pending},
     names::{COMMIT, Names},
@@ -49,6 +50,7 @@ pub(super) struct State {
     pub(super) rules: Arc<Rules>,
     pub(super) traps: Arc<Traps>,
     pub(super) names: Names,
+    pub(super) recorder: Option<Arc<Recorder>>,
     terms: Terms,
     /// The files with changes of their size or direct writes, which the sync of another file can make durable.
     waiting: Mutex<BTreeMap<u64, Arc<Node>>>,
@@ -119,12 +121,14 @@ impl State {
         terms: Terms,
         (rules, traps): (Arc<Rules>, Arc<Traps>),
         stale: Sender<INodeNo>,
+        recorder: Option<Arc<Recorder>>,
     ) -> io::Result<Self> {
         Ok(Self {
             nodes: Nodes::new(top)?,
             rules,
             traps,
-            names: Names::default(),
+            names: Names::new(recorder.clone()),
+            recorder,
             terms,
             waiting: Mutex::default(),
             stale,
@@ -139,7 +143,15 @@ impl State {
         let written = change.written().filter(|_| how != Manner::Mapped);
         let needs_space = written.is_some_and(|bytes| node.past().needs_space(&bytes));
         (self.rules).strike_if(Op::Write, needs_space, || self.nodes.path(node))?;
+        if how == Manner::Mapped {
+            self.record(|recorder| recorder.mapped(node));
+        }
         self.enter(node, change, how == Manner::Direct)
+    }
+
+    /// Tells the recorder something, if there is one.
+    pub(super) fn record(&self, tell: impl FnOnce(&Recorder)) {
+        self.recorder.as_deref().map(tell);
     }
 
     /// Does what fallocate(2) does, unless a rule refuses that.
@@ -230,6 +242,7 @@ impl State {
         if let Err(blow) = self.rules.strike(Op::Sync, || self.nodes.path(node)) {
             return Err(self.fail_sync(node, blow));
         }
+        self.record(|recorder| recorder.sync(node));
         let (last, disk) = self.with_content(node, |content| {
             let last = match &scope {
                 Scope::Bytes(bytes) => content.settle_pages(bytes.clone())?,
@@ -354,7 +367,10 @@ impl State {
         let mut content = node.content();
         match content.as_mut() {
             Some(content) => work(content),
-            None => work(content.insert(Content::open(node.at(), self.held.clone())?)),
+            None => {
+                let tap = self.recorder.as_ref().and_then(|it| it.tap(node));
+                work(content.insert(Content::open(node.at(), self.held.clone(), tap)?))
+            }
         }
     }
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{file::PAGE, image::Change};
 
 /// The number of bytes that a disk writes completely or not at all.
-const SECTOR: u64 = 512;
+pub(super) const SECTOR: u64 = 512;
 
 /// The rule that decides which of a file's unsynced changes survive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, clap::ValueEnum)]

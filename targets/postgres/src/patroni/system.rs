@@ -72,7 +72,7 @@ pub struct Patroni {
 impl Patroni {
     /// Returns the system on these nodes, with a new random password. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, replication: Replication) -> Result<Self, String> {
-        let password = Password::new(format!("{:032x}", rand::random::<u128>()));
+        let password = Password::new(control::token());
         let login = Login {
             user: None,
             password: Some(password.clone()),

@@ -2,8 +2,10 @@
 
 use std::{path::Path, sync::LazyLock};
 
+use checkers::health::{CRASHED, NO_RECOVERY, NO_RESTART};
 use regex::Regex;
-use subject::health::Ended;
+use reports::FindingEntry;
+use subject::health::{Ended, Entry};
 
 /// The number of words and of frames that count.
 const WORDS: usize = 24;
@@ -28,6 +30,28 @@ static COMMON: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"^(runtime|sync|log|java|jdk|sun|scala)[./]|/zap|capnslog|^\w*(?i:stacktrace|signal|abort|assert|raise|pthread_kill)\w*$";
     Regex::new(pattern).expect("the pattern is valid")
 });
+
+/// Returns the signature of a finding about a node, or of one whose code alone says too little.
+pub(crate) fn of_finding(run: &Path, found: &FindingEntry, entries: &[Entry]) -> Option<String> {
+    // A wrong notice of progress has the same codes as a message that was skipped or repeated.
+    if found.code.contains("poll") && found.title.contains("progress") {
+        return Some("progress".to_owned());
+    }
+    let is_about = |node: &str| found.title.split(' ').next() == Some(node);
+    let mut entries = entries.iter().rev();
+    entries.find_map(|entry| match (found.code.as_str(), entry) {
+        (CRASHED, Entry::Exit(it)) if is_about(&it.exit.node) && it.exit.seen == found.until => {
+            of_exit(run, it)
+        }
+        (NO_RESTART, Entry::Exit(it)) if is_about(&it.exit.node) => of_exit(run, it),
+        (NO_RECOVERY, Entry::Recovery(it)) => {
+            // A system that passed its health check takes no writes, or has a replica that stays behind. The title says which.
+            let unwell = it.unwell.as_ref().filter(|it| is_about(&it.node));
+            Some(shape(unwell.map_or(&found.title, |it| &it.answer)))
+        }
+        _ => None,
+    })
+}
 
 /// Returns the signature of an exit in the run with this folder, unless the process has said nothing.
 pub(crate) fn of_exit(run: &Path, ended: &Ended) -> Option<String> {

@@ -1,0 +1,179 @@
+//! Talks to the resident of a node. Each request and each answer is its length, followed by its bytes in the format of postcard.
+
+use std::{
+    io::{self, Read as _, Write as _},
+    net::TcpStream,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+
+use super::{
+    trace::{Trace, instant},
+    tree::{Id, Tree},
+};
+use crate::fuse::image::Change;
+
+/// The longest wait for an answer.
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// The server of a node.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Server {
+    /// The program and its arguments.
+    pub argv: Vec<String>,
+    /// Its working directory.
+    pub directory: String,
+    /// The file to which its output is appended.
+    pub log: String,
+    /// The file with its process ID and start time, to which its exit status is appended.
+    pub pid_file: String,
+    /// Its data directories.
+    pub data: Vec<String>,
+    /// All its logs. They are emptied with the data directories.
+    pub logs: Vec<String>,
+    /// The address and the port at which it serves clients.
+    pub serves: (String, u16),
+}
+
+/// What to put into a data directory. The default is nothing.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Filling {
+    pub(super) tree: Tree,
+    /// The changes on top of the tree that are not durable.
+    pub(super) unsynced: Vec<(Id, Change)>,
+    /// An archive to unpack. It cannot be recorded.
+    #[serde(with = "super::bytes")]
+    pub(super) tar: Arc<[u8]>,
+}
+
+impl Filling {
+    pub(super) fn of(tree: Tree, unsynced: Vec<(Id, Change)>) -> Self {
+        let tar = Arc::default();
+        Self {
+            tree,
+            unsynced,
+            tar,
+        }
+    }
+
+    /// Returns the files of a tar archive, such as [`Link::pack`] makes.
+    pub fn archived(tar: Vec<u8>) -> Self {
+        Self {
+            tar: tar.into(),
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn into_tree(self) -> Tree {
+        self.tree
+    }
+}
+
+/// What a server does.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Life {
+    /// It accepts connections.
+    Listens,
+    /// It runs, but accepts none.
+    Runs,
+    /// It has ended with this exit status, as a shell reports it.
+    Ended(String),
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) enum Request {
+    Serve(Server),
+    Fill(Vec<Filling>, Option<Duration>),
+    Start,
+    Await(Duration),
+    Began,
+    Kill,
+    WriteBack,
+    Traces,
+    Pack(u64),
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Archive(#[serde(with = "super::bytes")] pub(super) Arc<[u8]>);
+
+pub(super) fn send(stream: &mut TcpStream, value: &impl Serialize) -> io::Result<()> {
+    let mut frame = postcard::to_extend(value, vec![0; 8]).map_err(io::Error::other)?;
+    let length = frame.len() as u64 - 8;
+    frame[..8].copy_from_slice(&length.to_le_bytes());
+    stream.write_all(&frame)
+}
+
+pub(super) fn receive<T: DeserializeOwned>(stream: &mut TcpStream) -> io::Result<T> {
+    let (mut length, mut bytes) = ([0; 8], Vec::new());
+    stream.read_exact(&mut length)?;
+    stream
+        .take(u64::from_le_bytes(length))
+        .read_to_end(&mut bytes)?;
+    postcard::from_bytes(&bytes).map_err(io::Error::other)
+}
+
+/// The connection to a resident. When it is dropped, the resident kills its server and ends.
+#[derive(Debug)]
+pub struct Link(TcpStream);
+
+impl Link {
+    /// Takes the connection that `schism node crashes ADDRESS` has opened.
+    pub fn new(stream: TcpStream, server: Server) -> io::Result<Self> {
+        stream.set_nodelay(true)?;
+        stream.set_read_timeout(Some(PATIENCE))?;
+        stream.set_write_timeout(Some(PATIENCE))?;
+        let mut link = Self(stream);
+        link.ask::<()>(&Request::Serve(server)).map(|()| link)
+    }
+
+    fn ask<T: DeserializeOwned>(&mut self, request: &Request) -> io::Result<T> {
+        send(&mut self.0, request)?;
+        receive::<Result<T, String>>(&mut self.0)?.map_err(io::Error::other)
+    }
+
+    /// Kills the server, and replaces its data directories. With `record`, the simulated disk is mounted over them, and keeps unsynced
+    /// writes for so long.
+    pub fn fill(&mut self, fillings: Vec<Filling>, record: Option<Duration>) -> io::Result<()> {
+        self.ask(&Request::Fill(fillings, record))
+    }
+
+    /// Starts the server.
+    pub fn start(&mut self) -> io::Result<()> {
+        self.ask(&Request::Start)
+    }
+
+    /// Waits until the server listens or has ended, but no longer than `within`. Without a time, only looks whether it has ended.
+    pub fn life(&mut self, within: Duration) -> io::Result<Life> {
+        self.ask(&Request::Await(within))
+    }
+
+    /// Returns the time at which the server was started, by whomever.
+    pub fn began(&mut self) -> io::Result<Instant> {
+        self.ask(&Request::Began).map(instant)
+    }
+
+    /// Kills all processes of the node but its sshd, and waits until they are gone.
+    pub fn kill(&mut self) -> io::Result<()> {
+        self.ask(&Request::Kill)
+    }
+
+    /// Makes all that was recorded so far durable.
+    pub fn write_back(&mut self) -> io::Result<()> {
+        self.ask(&Request::WriteBack)
+    }
+
+    /// Takes the trace of each data directory.
+    pub fn traces(&mut self) -> io::Result<Vec<Trace>> {
+        self.ask(&Request::Traces)
+    }
+
+    /// Returns a tar archive of each data directory, with at most so many bytes of files.
+    pub fn pack(&mut self, most: u64) -> io::Result<Vec<Vec<u8>>> {
+        let all: Vec<Archive> = self.ask(&Request::Pack(most))?;
+        Ok(all.iter().map(|archive| archive.0.to_vec()).collect())
+    }
+}

@@ -1,0 +1,42 @@
+//! Records what a server does to its files, and builds the directories that a crash at any of these operations could have left.
+//!
+//! ```text
+//! recorder ─► trace ─► disk ─► states ─► tree ─► resident
+//! ```
+//! The `recorder` listens to the simulated disk. Its `trace` has each change, and also the moment at which that disk made the change
+//! durable. So the rules of durability exist only once. `disk` replays a trace, and says what a crash would leave at that point.
+//! `states` does so before every operation. A `tree` is such a directory in memory. The `resident` writes it on a node and starts the
+//! server there, and `link` talks to the resident.
+
+mod disk;
+mod link;
+mod recorder;
+mod resident;
+mod states;
+#[cfg(test)]
+mod tests;
+mod trace;
+mod tree;
+
+pub(super) use self::recorder::{Recorder, Tap};
+pub(crate) use self::resident::main;
+pub use self::{
+    link::{Filling, Life, Link, Server},
+    states::{Recording, State, Ways},
+    trace::{Trace, instant},
+};
+
+/// Serializes bytes at once, and not as a list of numbers.
+pub(super) mod bytes {
+    use std::sync::Arc;
+
+    use serde::{Deserialize as _, Deserializer, Serializer};
+
+    pub(crate) fn serialize<S: Serializer>(bytes: &Arc<[u8]>, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_bytes(bytes)
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Arc<[u8]>, D::Error> {
+        <&[u8]>::deserialize(from).map(Into::into)
+    }
+}

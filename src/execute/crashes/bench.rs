@@ -1,0 +1,299 @@
+//! A lab that stays, with a resident process on each node.
+
+use std::{
+    io,
+    net::TcpListener,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use agent::crashes::{Filling, Life, Link, Server, Trace};
+use control::{Cluster, Command, Illness, Node, RemoteExt as _, System};
+use kit::{Lacks, Service};
+use nemesis::{Capabilities, Faults, Kind, preflight};
+use runner::{StopToken, store::Store};
+use rustix::net::sockopt::{Timeout, set_socket_timeout};
+use subject::exit::Failure;
+
+use super::Plan;
+use crate::{
+    execute::{heal::complaint, start::HEALTHY},
+    process::current_exe::ourselves,
+    recorded::logs,
+};
+
+/// Starts a command that outlives its login.
+const DETACHED: &str = r#"setsid "$@" </dev/null >/dev/null 2>&1 &"#;
+/// The time within which a resident must connect.
+const CONNECTS: Duration = Duration::from_secs(30);
+/// The longest wait for one node, after which the others are looked at.
+const GLANCE: Duration = Duration::from_millis(50);
+/// The time for which a system is asked again if it says that something is lost.
+const SECOND_LOOK: Duration = Duration::from_millis(300);
+
+/// A lab and its system.
+pub(super) struct Bench {
+    pub(super) cluster: Cluster,
+    pub(super) service: Service,
+    pub(super) residents: Residents,
+    pub(super) lacks: Lacks,
+    /// The time in which the servers usually come back.
+    pub(super) usual: Duration,
+    /// The place for the records of trials.
+    pub(super) store: Store,
+    /// Dropping it would remove schism from the nodes.
+    _capabilities: Capabilities,
+}
+
+struct Resident {
+    node: Node,
+    link: Link,
+    data: Vec<String>,
+    /// Whether a healthy server of this node accepts connections at the port for clients.
+    listens: bool,
+}
+
+/// The residents of all nodes.
+pub(super) struct Residents(Vec<Resident>);
+
+/// How the servers did after a start.
+pub(super) enum Start {
+    Serves,
+    /// The process of a node has ended with this status.
+    Ended(Node, String),
+    /// They took longer than usual. The health check said this.
+    Late(String),
+}
+
+fn broken(error: io::Error) -> Failure {
+    Failure::infrastructure(format!("schism's process on a node: {error}"))
+}
+
+impl Bench {
+    /// Starts the residents.
+    pub(super) fn new(
+        plan: &Plan<'_>,
+        cluster: Cluster,
+        service: Service,
+    ) -> Result<Self, Failure> {
+        let system = &**service.system();
+        let power: Faults = Kind::LoseUnsynced.word().parse().expect("a kind of fault");
+        let prepared = preflight(&power, &cluster, system, &ourselves()?);
+        let refused = |why: String| Failure::usage(format!("schedule: crashes: {why}"));
+        let capabilities = prepared
+            .map_err(|all| {
+                refused(String::from_iter(
+                    all.iter().take(1).map(|it| it.why.clone()),
+                ))
+            })?
+            .capabilities;
+        let listener =
+            TcpListener::bind((cluster.control_addresses[0].as_str(), 0)).map_err(broken)?;
+        set_socket_timeout(&listener, Timeout::Recv, Some(CONNECTS))
+            .map_err(|e| broken(e.into()))?;
+        let address = listener.local_addr().map_err(broken)?.to_string();
+        let mut residents = Vec::new();
+        for node in cluster.nodes() {
+            let server = server(system, node).ok_or_else(|| {
+                refused(format!(
+                    "{} is not a daemon with a data directory",
+                    system.name()
+                ))
+            })?;
+            let words = [
+                &capabilities.helper[&node.name],
+                "node",
+                "crashes",
+                &address,
+            ];
+            cluster
+                .remote(&node.name)
+                .run(&Command::script(DETACHED, words).root())?;
+            let (node, data) = (node.clone(), server.data.clone());
+            let link = listener
+                .accept()
+                .and_then(|(stream, _)| Link::new(stream, server))
+                .map_err(broken)?;
+            residents.push(Resident {
+                node,
+                link,
+                data,
+                listens: false,
+            });
+        }
+        Ok(Self {
+            cluster,
+            service,
+            residents: Residents(residents),
+            lacks: Lacks::default(),
+            usual: Duration::ZERO,
+            store: plan.scratch.store()?,
+            _capabilities: capabilities,
+        })
+    }
+
+    /// Starts a new cluster as any run does, and prepares it for the workload. Returns the time at which the last server was started.
+    pub(super) fn form(&mut self, plan: &Plan<'_>) -> Result<Instant, Failure> {
+        let system = Arc::clone(self.service.system());
+        system.start(&self.cluster)?;
+        let patient = || plan.go_on();
+        crate::execute::start::await_healthy(&self.cluster, &system, &patient)?;
+        let mut last = None;
+        for resident in &mut self.residents.0 {
+            resident.listens = resident.link.life(GLANCE).map_err(broken)? == Life::Listens;
+            last = last.max(Some(resident.link.began().map_err(broken)?));
+        }
+        let began = last.expect("a lab has a node");
+        self.usual = began.elapsed().min(HEALTHY);
+        self.lacks = plan.prepare(&self.service, &self.cluster)?;
+        Ok(began)
+    }
+}
+
+fn server(system: &dyn System, node: &Node) -> Option<Server> {
+    let (daemon, mut server) = (system.processes()?.as_daemon(node)?, Server::default());
+    server.data = system.data_files()?.directories(node);
+    server.logs = system.log_files(node);
+    server.logs.retain(|log| {
+        logs::is_log(log)
+            && !server
+                .data
+                .iter()
+                .any(|dir| log.starts_with(&format!("{dir}/")))
+    });
+    server.serves = (node.address.clone(), system.client_port(node));
+    (server.argv, server.directory) = (daemon.argv, daemon.directory);
+    (server.log, server.pid_file) = (daemon.log, daemon.pid_file);
+    Some(server)
+}
+
+impl Residents {
+    fn each<T>(
+        &mut self,
+        mut ask: impl FnMut(&mut Resident) -> io::Result<T>,
+    ) -> Result<Vec<T>, Failure> {
+        self.0
+            .iter_mut()
+            .map(|it| ask(it).map_err(broken))
+            .collect()
+    }
+
+    /// Returns the node of each data directory. If a node has several, also returns their paths.
+    pub(super) fn places(&self) -> Vec<(String, String)> {
+        let of = |it: &Resident, dir| {
+            (
+                it.node.name.clone(),
+                if it.data.len() > 1 {
+                    format!("{dir}/")
+                } else {
+                    String::new()
+                },
+            )
+        };
+        self.0
+            .iter()
+            .flat_map(|it| it.data.iter().map(move |dir| of(it, dir)))
+            .collect()
+    }
+
+    /// Kills the servers, and fills all data directories. See [`Link::fill`].
+    pub(super) fn fill(
+        &mut self,
+        fillings: &[Filling],
+        record: Option<Duration>,
+    ) -> Result<(), Failure> {
+        let mut fillings = fillings.iter().cloned();
+        self.each(|it| {
+            it.link
+                .fill(fillings.by_ref().take(it.data.len()).collect(), record)
+        })
+        .map(drop)
+    }
+
+    pub(super) fn start(&mut self) -> Result<(), Failure> {
+        self.each(|it| it.link.start()).map(drop)
+    }
+
+    pub(super) fn kill(&mut self) -> Result<(), Failure> {
+        self.each(|it| it.link.kill()).map(drop)
+    }
+
+    /// Kills what is left of one node's server, so that its end is not noticed again.
+    pub(super) fn bury(&mut self, node: &Node) -> Result<(), Failure> {
+        self.each(|it| {
+            if it.node == *node {
+                it.link.kill()
+            } else {
+                Ok(())
+            }
+        })
+        .map(drop)
+    }
+
+    pub(super) fn write_back(&mut self) -> Result<(), Failure> {
+        self.each(|it| it.link.write_back()).map(drop)
+    }
+
+    pub(super) fn traces(&mut self) -> Result<Vec<Trace>, Failure> {
+        Ok(self.each(|it| it.link.traces())?.concat())
+    }
+
+    /// Returns the archives of each node.
+    pub(super) fn pack(&mut self, most: u64) -> Result<Vec<(String, Vec<Vec<u8>>)>, Failure> {
+        self.each(|it| Ok((it.node.name.clone(), it.link.pack(most)?)))
+    }
+
+    /// Returns a node whose process has ended, with its exit status.
+    pub(super) fn ended(&mut self) -> Result<Option<(Node, String)>, Failure> {
+        let each = self.each(|it| match it.link.life(Duration::ZERO)? {
+            Life::Ended(status) => Ok(Some((it.node.clone(), status))),
+            _ => Ok(None),
+        });
+        Ok(each?.into_iter().flatten().next())
+    }
+
+    /// Waits until the servers listen, and then until `check` accepts them, but no longer than `within`.
+    pub(super) fn await_start(
+        &mut self,
+        within: Duration,
+        stop: &StopToken,
+        check: impl Fn() -> Result<(), Illness>,
+    ) -> Result<Start, Failure> {
+        let (began, mut lost) = (Instant::now(), None);
+        let mut silent = Vec::from_iter((0..self.0.len()).filter(|at| self.0[*at].listens));
+        loop {
+            let answer = match silent.last().map(|at| &mut self.0[*at]) {
+                Some(resident) => {
+                    if resident.link.life(GLANCE).map_err(broken)? == Life::Listens {
+                        silent.pop();
+                        continue;
+                    }
+                    format!("{} accepts no connections", resident.node)
+                }
+                None => {
+                    let Err(illness) = check() else {
+                        return Ok(Start::Serves);
+                    };
+                    lost = lost
+                        .or(Some(Instant::now()))
+                        .filter(|_| matches!(illness, Illness::Loss(_)));
+                    std::thread::sleep(
+                        (began.elapsed() / 16).clamp(Duration::from_millis(1), GLANCE),
+                    );
+                    complaint(&illness)
+                        .map(|(_, answer)| answer)
+                        .unwrap_or_default()
+                }
+            };
+            if let Some((node, status)) = self.ended()? {
+                return Ok(Start::Ended(node, status));
+            }
+            if began.elapsed() >= within
+                || lost.is_some_and(|since| since.elapsed() >= SECOND_LOOK)
+                || stop.is_stopped()
+            {
+                return Ok(Start::Late(answer));
+            }
+        }
+    }
+}

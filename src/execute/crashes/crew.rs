@@ -1,0 +1,278 @@
+//! Lets benches try states. Servers that start often wait, for an election say, so there may be more labs than processors.
+
+use std::{
+    cell::RefCell,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed},
+    },
+    time::{Duration, Instant},
+};
+
+use agent::crashes::State;
+use subject::{exit::Failure, headroom};
+
+use super::{
+    Plan,
+    bench::Bench,
+    board::Board,
+    crash::{Crash, Stage},
+    keep,
+    origin::Origin,
+    trial::{Attempt, End, Tried},
+};
+use crate::{
+    execute::provision::{Provisioned, provision},
+    process::bug_report,
+};
+
+/// How often the progress is shown.
+const BEAT: Duration = Duration::from_millis(50);
+/// The time over which idle processors are counted.
+const LOOK: Duration = Duration::from_millis(400);
+/// The share of a processor that must be idle for a further lab.
+const IDLE: f64 = 0.4;
+/// The largest number of labs for each processor.
+const LABS: usize = 4;
+/// The memory that must be free for each node of a further lab.
+const MEMORY: u64 = 1 << 30;
+/// A trial is slow if it takes this much longer than ten starts.
+const SLOW: Duration = Duration::from_secs(1);
+
+/// Tries the states of the first recording, and those of their recoveries.
+pub(super) fn work(
+    plan: &Plan<'_>,
+    bench: &mut Bench,
+    board: &Board,
+    (mut origin, own): (Origin, Tried),
+) -> Result<(), Failure> {
+    let (began, time, nodes) = (
+        Instant::now(),
+        plan.config.run.time.0,
+        bench.cluster.nodes().len(),
+    );
+    plan.ui.phase("states", time);
+    keep::offer(plan, bench, board, own, None)?;
+    let mut notes = Vec::new();
+    let stages = [Stage::Unprepared, Stage::Unformed].into_iter();
+    for stage in stages {
+        if origin.early.is_none()
+            && passes(plan, bench, &origin, &origin.recording.beginning(), stage)?
+        {
+            origin.early = Some(stage);
+        }
+    }
+    notes.extend(match origin.early {
+        Some(Stage::Unformed) => Some("a new cluster needs further steps, so after a crash in its first start, the servers only have to start"),
+        Some(_) => None,
+        None => Some("the servers do not start by themselves on new directories, so their first start is not cut"),
+    });
+    notes.extend(origin.recording.has_mappings().then_some("the servers write through memory mappings, so kills are not tried while such a file exists"));
+    let (origin, usual) = (Arc::new(origin), bench.usual);
+    let tally = |change: &dyn Fn(&mut subject::crashes::Tally)| change(&mut board.lock().tally);
+    tally(&|it| (it.operations, it.labs) = (origin.recording.operations() as u64, 1));
+    let (coming, is_stuck) = (AtomicUsize::new(0), AtomicBool::new(false));
+    let further = || {
+        let made = further_bench(plan, &origin, usual);
+        coming.fetch_sub(1, Relaxed);
+        match made {
+            Ok((_lab, mut bench)) => {
+                tally(&|it| it.labs += 1);
+                try_states(plan, &mut bench, board)
+            }
+            Err(failure) => {
+                if !is_stuck.swap(true, Relaxed) && !plan.stop.is_stopped() {
+                    plan.ui
+                        .note(&format!("no further labs are used: {}", failure.message));
+                }
+                Ok(())
+            }
+        }
+    };
+    let closing = |work: &mut dyn FnMut() -> Result<(), Failure>| {
+        bug_report::caught(work)
+            .and_then(|done| done)
+            .inspect_err(|_| board.close())
+    };
+    let processors = std::thread::available_parallelism().map_or(1, usize::from);
+    let worked = std::thread::scope(|scope| {
+        let mut crew = vec![scope.spawn(|| {
+            closing(&mut || {
+                board.open(origin.tasks(plan.ways), time);
+                try_states(plan, bench, board)
+            })
+        })];
+        let mut idle = Idle::now();
+        while !crew.iter().all(|one| one.is_finished()) {
+            let (tally, is_over) = {
+                let shared = board.lock();
+                (shared.tally.clone(), shared.is_over)
+            };
+            plan.ui.states(tally.tried, tally.states, &tally.words());
+            let has_room =
+                || headroom::left().is_none_or(|left| left > MEMORY * (nodes as u64 + 1));
+            let more = match (plan.options.labs, idle.lately()) {
+                _ if is_over || is_stuck.load(Relaxed) => 0,
+                (Some(labs), _) => labs.get() - crew.len(),
+                (None, Some(idle)) if coming.load(Relaxed) == 0 && has_room() => {
+                    ((idle + 1.0 - IDLE) as usize)
+                        .min(crew.len())
+                        .min(LABS * processors - crew.len())
+                }
+                (None, _) => 0,
+            };
+            coming.fetch_add(more, Relaxed);
+            crew.extend((0..more).map(|_| scope.spawn(|| closing(&mut || further()))));
+            if plan.stop.is_stopped() {
+                board.close();
+            }
+            std::thread::sleep(BEAT);
+        }
+        crew.into_iter().try_for_each(|one| {
+            one.join()
+                .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        })
+    });
+    tally(&|it| {
+        (it.seconds, it.notes) = (
+            began.elapsed().as_secs_f64(),
+            notes.iter().map(|it| (*it).to_owned()).collect(),
+        )
+    });
+    match worked {
+        // A violation is never masked by a later error.
+        Err(failure) if !board.lock().bugs.is_empty() => Ok(plan.ui.warn(&failure.message)),
+        worked => worked,
+    }
+}
+
+/// Returns whether the servers come back on a state in their usual time, and pass.
+fn passes(
+    plan: &Plan<'_>,
+    bench: &mut Bench,
+    origin: &Origin,
+    state: &State,
+    stage: Stage,
+) -> Result<bool, Failure> {
+    let attempt = Attempt {
+        fillings: origin.recording.fillings(state),
+        crash: origin.crash(state, stage, &plan.meta.nodes),
+        twin: None,
+        journal: &origin.journal,
+        records: false,
+        gate: &|_, _| Some(End::PutOff),
+    };
+    let end = bench.try_state(plan, &attempt)?.end.clone();
+    plan.ui.aside(&format!("control, {stage:?}: {end:?}"));
+    Ok(end == End::Passed)
+}
+
+/// Makes a further lab, which only this thread and its threads reach. It must work on the data of the first.
+fn further_bench(
+    plan: &Plan<'_>,
+    origin: &Origin,
+    usual: Duration,
+) -> Result<(impl Sized, Bench), Failure> {
+    let mut config = plan.config.clone();
+    config.cluster.is_further = true;
+    let Provisioned {
+        held,
+        cluster,
+        service,
+        ..
+    } = provision(plan.entry, &config, &plan.ui.muted())?;
+    service.system().install(&cluster)?;
+    let mut bench = Bench::new(plan, cluster, service)?;
+    bench.form(plan)?;
+    bench.usual = bench.usual.max(usual);
+    let fits = passes(
+        plan,
+        &mut bench,
+        origin,
+        &origin.recording.end(),
+        Stage::Working,
+    )?;
+    bench.usual = usual;
+    match fits {
+        true => Ok((held, bench)),
+        false => Err(Failure::infrastructure(
+            "their servers do not pass on the data of the first lab",
+        )),
+    }
+}
+
+/// Tries one state after the other.
+fn try_states(plan: &Plan<'_>, bench: &mut Bench, board: &Board) -> Result<(), Failure> {
+    let nodes = &plan.meta.nodes;
+    while let Some((class, task)) = board.take() {
+        let (began, origin, state) = (Instant::now(), &task.origin, &task.state);
+        let stage = origin.stage(state).expect("other states are not tasks");
+        let twin = state
+            .twin
+            .as_ref()
+            .map(|twin| move || origin.crash(twin, stage, nodes));
+        let awaited = RefCell::new(None);
+        let gate = |crash: &Crash, shape: &str| {
+            let trouble = (shape.to_owned(), crash.loses_power());
+            // A trial that has waited once is seen through.
+            let end = (awaited.borrow().is_none())
+                .then(|| board.gate(&class, &trouble, task.is_due, nodes.len() == 1))?;
+            awaited.replace(end.is_none().then_some(trouble));
+            end
+        };
+        let attempt = Attempt {
+            fillings: origin.recording.fillings(state),
+            crash: origin.crash(state, stage, nodes),
+            twin: twin.as_ref().map(|it| it as _),
+            journal: &origin.journal,
+            records: origin.after.is_none(),
+            gate: &gate,
+        };
+        let mut tried = bench.try_state(plan, &attempt)?;
+        let further = tried
+            .recovery
+            .take()
+            .map(|it| Arc::new(it).tasks(plan.ways));
+        let (fillings, time) = (attempt.fillings, began.elapsed());
+        if tried.end != End::Passed {
+            let what = tried
+                .crash
+                .as_ref()
+                .and_then(|it| it.faults.last())
+                .map_or("", |it| &it.what);
+            plan.ui.aside(&reports::escape::inert(
+                &format!("{what}: {:?}", tried.end),
+                1000,
+            ));
+        }
+        let spent = (awaited.take(), time, time > bench.usual * 10 + SLOW);
+        board.finish(
+            (class, task.clone()),
+            &tried,
+            spent,
+            further.unwrap_or_default(),
+        );
+        keep::offer(plan, bench, board, tried, Some(&fillings))?;
+    }
+    Ok(())
+}
+
+/// Counts the time for which processors are idle.
+struct Idle(Instant, u64);
+
+impl Idle {
+    fn now() -> Self {
+        let stat = std::fs::read_to_string("/proc/stat").unwrap_or_default();
+        let ticks = stat
+            .split_whitespace()
+            .nth(4)
+            .and_then(|it| it.parse().ok());
+        Self(Instant::now(), ticks.unwrap_or_default())
+    }
+
+    /// Returns the number of processors that were idle since the last answer, if that was long enough ago.
+    fn lately(&mut self) -> Option<f64> {
+        let before = (self.0.elapsed() >= LOOK).then(|| std::mem::replace(self, Self::now()))?;
+        Some(self.1.saturating_sub(before.1) as f64 / 100.0 / (self.0 - before.0).as_secs_f64())
+    }
+}

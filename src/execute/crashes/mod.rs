@@ -1,0 +1,121 @@
+//! `schedule: crashes`: records one short run, and starts the servers on every directory that a crash could have left of it.
+//!
+//! ```text
+//! record ─► origin ─► queue ─► trial, on each bench ─► board ─► keep
+//!             ▲                  │
+//!             └── its recovery ──┘
+//! ```
+//! `record` makes the first recording. An `origin` is a recording with its calls and faults, and makes a `crash` of each state. The `queue`
+//! orders the states. A `bench` is a lab whose nodes have a resident process, and `crew` adds benches while processors are idle. A `trial`
+//! leaves the record of an ordinary run, so the ordinary checkers judge it. The `board` counts the results, and `keep` turns the first
+//! trial of each bug into a run's folder.
+
+mod bench;
+mod board;
+mod crash;
+mod crew;
+mod keep;
+mod origin;
+mod queue;
+mod record;
+mod trial;
+
+use std::{path::Path, sync::Arc};
+
+use agent::crashes::Ways;
+use generator::Seed;
+use nemesis::{FaultSpec, Survive};
+use reports::RunMeta;
+use runner::StopToken;
+use subject::{exit::Failure, settings::Settings};
+
+use self::{bench::Bench, board::Board, keep::Scratch};
+use super::drive::{Concluded, Ready};
+use crate::{
+    config::{Config, Crashes},
+    output::ui::Ui,
+    process::signals::Signals,
+    registry::RegisteredTarget,
+};
+
+/// What all trials of a run have in common.
+struct Plan<'a> {
+    entry: &'a RegisteredTarget,
+    config: &'a Config,
+    options: &'a Crashes,
+    seed: Seed,
+    settings: &'a Settings,
+    meta: RunMeta,
+    ways: Ways,
+    scratch: &'a Scratch,
+    stop: StopToken,
+    ui: &'a Arc<Ui>,
+}
+
+/// Makes the run. `runs` is the folder of all runs.
+pub(super) fn run(
+    ready: Ready,
+    entry: &RegisteredTarget,
+    runs: &Path,
+    ui: &Arc<Ui>,
+) -> Result<Concluded, Failure> {
+    let Ready {
+        config,
+        seed,
+        meta,
+        dir,
+        cluster,
+        service,
+        settings,
+        ..
+    } = ready;
+    let signals = Signals::watch()?;
+    let _ear = signals.listen()?;
+    let scratch = Scratch::new()?;
+    let mut plan = Plan {
+        entry,
+        config: &config,
+        options: config
+            .schedule
+            .crashes
+            .as_ref()
+            .expect("the schedule is `crashes`"),
+        seed,
+        settings: &settings,
+        meta,
+        ways: ways(&config),
+        scratch: &scratch,
+        stop: signals.stop().clone(),
+        ui,
+    };
+    let mut bench = Bench::new(&plan, cluster, service)?;
+    let board = match &plan.options.state {
+        Some(state) => keep::again(&mut plan, &mut bench, state, &dir)?,
+        None => {
+            let recorded = record::record(&mut plan, &mut bench, &dir)?;
+            let board = Board::new(&plan);
+            crew::work(&plan, &mut bench, &board, recorded)?;
+            board
+        }
+    };
+    keep::conclude(board, dir, runs, &signals, ui)
+}
+
+/// Returns the ways in which the faults of a configuration let a crash go.
+fn ways(config: &Config) -> Ways {
+    let mut ways = Ways::default();
+    for track in &config.faults.0 {
+        let FaultSpec::LoseUnsynced(loss) = &track.fault else {
+            ways.kill = true;
+            continue;
+        };
+        let has = |any: &[Survive]| {
+            loss.survive.is_empty() || loss.survive.iter().any(|it| any.contains(it))
+        };
+        ways.writes |= has(&[Survive::None, Survive::Prefix, Survive::Torn, Survive::Any]);
+        ways.names |= has(&[Survive::NoNames]);
+        ways.files |= has(&[Survive::Prefix, Survive::Any]);
+        ways.torn |= has(&[Survive::Torn]);
+    }
+    ways
+}

@@ -1,0 +1,633 @@
+//! Tries one state: starts the servers on it, reads, writes, kills them, starts them again, and reads again.
+//!
+//! As long as the servers come back in their usual time, only the residents are used. If they do not, the steps of an ordinary run take
+//! over, with all their patience. So the quick way can pass a state, but never accuse one.
+
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use agent::crashes::{Filling, Recording};
+use checkers::health::{CRASHED, NO_RESTART};
+use control::{Cluster, Node};
+use history::{Nanos, fault::FaultEvent};
+use kit::{Lacks, Service};
+use nemesis::{Capabilities, Circumstance, DeadMan, Injector, Kind, Ledger, ProcessExit};
+use reports::{Conclusion, RunMeta, VerdictFile, Window};
+use runner::{
+    Counters, RunClock, blocking,
+    store::{HISTORY, META, RunDir, run_suffix},
+};
+use subject::{
+    clients::{AnyClients, Driven, Setup},
+    exit::{Exit, Failure},
+    health::{EXCUSED, Ended, Entry, HEALTH, Health, Recovery},
+    past::Past,
+    record::{self, FAULTS},
+};
+use tokio::runtime::Runtime;
+
+use super::{
+    Plan,
+    bench::{Bench, Start},
+    crash::{Crash, DOWN, Fault, Stage},
+    origin::Origin,
+};
+use crate::{
+    execute::{
+        drive,
+        heal::{Recovered, Recovering},
+        random,
+        watch::Watch,
+    },
+    recorded::{logs, signature},
+};
+
+/// The servers are late after three times their usual time, and this much more.
+const SLACK: Duration = Duration::from_secs(1);
+
+/// A state to try.
+pub(super) struct Attempt<'a> {
+    pub(super) fillings: Vec<Filling>,
+    pub(super) crash: Crash,
+    /// Returns a kill that leaves the same files. If the servers do not come back, that is the simpler story.
+    pub(super) twin: Option<&'a dyn Fn() -> Crash>,
+    pub(super) journal: &'a [u8],
+    /// Whether the recovery is recorded.
+    pub(super) records: bool,
+    /// Is asked before a long wait. It gets the crash and the shape of what is wrong, and may end the trial.
+    pub(super) gate: &'a dyn Fn(&Crash, &str) -> Option<End>,
+}
+
+/// How a trial has ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum End {
+    Passed,
+    /// A node has failed, as its design allows.
+    Excused,
+    Failed(Sign),
+    /// The servers fail as they did on an earlier state that has failed.
+    FailedAgain,
+    Undecided(String),
+    /// It was not worth the wait now, or the run was stopped.
+    PutOff,
+}
+
+/// What tells one bug from another.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Sign {
+    pub(super) is_documented: bool,
+    code: String,
+    signature: String,
+}
+
+/// A trial that is over. Its record is removed with it.
+pub(super) struct Tried {
+    pub(super) end: End,
+    pub(super) dir: RunDir,
+    /// The title of its first finding.
+    pub(super) title: String,
+    pub(super) crash: Option<Crash>,
+    pub(super) recovery: Option<Origin>,
+    /// If the servers came back at once, the time that they took for it, and the time of the calls.
+    pub(super) took: Option<[Duration; 2]>,
+}
+
+impl Drop for Tried {
+    fn drop(&mut self) {
+        // What stays is removed with the whole scratch folder.
+        let _ = std::fs::remove_dir_all(self.dir.path());
+    }
+}
+
+/// The record of a trial, or of the first recording, while it is written. It has the files of an ordinary run.
+pub(super) struct Log {
+    pub(super) watch: Watch,
+    pub(super) meta: RunMeta,
+    pub(super) faults: Vec<FaultEvent>,
+    pub(super) runtime: Runtime,
+    pub(super) settle: Duration,
+    injector: Arc<Injector>,
+    /// The number of steps of faults that are in the file.
+    written: usize,
+}
+
+impl Plan<'_> {
+    fn driven(&self) -> Result<&'static dyn Driven, Failure> {
+        let workload = subject::named(self.config.workload.0)?.workload;
+        Ok(workload
+            .expect("the configuration names a workload that schism can run")
+            .driven)
+    }
+
+    pub(super) fn prepare(&self, service: &Service, cluster: &Cluster) -> Result<Lacks, Failure> {
+        self.driven()?
+            .prepare(service, self.settings, cluster.nodes())
+    }
+
+    /// Returns an error if the user has stopped the run.
+    pub(super) fn go_on(&self) -> Result<(), Failure> {
+        let signals = crate::process::signals::Signals::watch()?;
+        signals
+            .failure("stopped before the first crash state")
+            .map_or(Ok(()), Err)
+    }
+}
+
+impl Log {
+    /// Begins a record whose times count from `zero`.
+    pub(super) fn new(
+        plan: &Plan<'_>,
+        bench: &Bench,
+        service: &Service,
+        zero: Instant,
+    ) -> Result<Self, Failure> {
+        let now = chrono::Utc::now();
+        let dir = bench
+            .store
+            .create("crash", "state", now, &run_suffix(now, random()?))?;
+        let (cluster, system, clock) = (
+            bench.cluster.clone(),
+            Arc::clone(service.system()),
+            RunClock::since(zero),
+        );
+        let watch = drive::watch(
+            plan.config,
+            service,
+            (&dir, &cluster, clock),
+            &Arc::new(plan.ui.muted()),
+        );
+        // The injector only looks at processes and starts them, so there is nothing to undo.
+        let ledger = Ledger::open(&bench.store.root().join(record::LEDGER))
+            .map_err(|e| Failure::infrastructure(e.to_string()))?;
+        let (time, nobody) = (Arc::new(move || clock.now()), Arc::new(|_: &FaultEvent| {}));
+        let injector = Injector::new(
+            cluster,
+            system,
+            Capabilities::default(),
+            ledger,
+            DeadMan::none(),
+            time,
+            nobody,
+        );
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build();
+        Ok(Self {
+            meta: RunMeta {
+                zero: Some(now - zero.elapsed()),
+                ..plan.meta.clone()
+            },
+            faults: Vec::new(),
+            runtime: runtime
+                .map_err(|e| Failure::infrastructure(format!("cannot start threads: {e}")))?,
+            settle: drive::settle(plan.config, service),
+            injector: Arc::new(injector.watching(watch.listener(None))),
+            written: 0,
+            watch,
+        })
+    }
+
+    /// Opens clients that work for this long, or continue a past.
+    pub(super) fn clients(
+        &self,
+        plan: &Plan<'_>,
+        service: &Service,
+        lacks: Lacks,
+        past: Option<Past<'_>>,
+        time: Duration,
+    ) -> Result<Box<dyn AnyClients>, Failure> {
+        let (
+            Watch {
+                dir,
+                cluster,
+                clock,
+                ui,
+                ..
+            },
+            run,
+        ) = (&self.watch, &plan.config.run);
+        let _within = self.runtime.enter();
+        // If it cannot be removed, it cannot be created either.
+        let _ = std::fs::remove_file(dir.path().join(HISTORY));
+        plan.driven()?.open(Setup {
+            service,
+            settings: plan.settings,
+            lacks,
+            seed: plan.seed,
+            expect: &plan.meta.expectation,
+            clients: run.concurrency.of(cluster.nodes().len()),
+            rate: run.rate,
+            reads: run.reads,
+            time,
+            settle: self.settle,
+            nodes: cluster.nodes().to_vec(),
+            limits: drive::limits(plan.config, service),
+            clock: *clock,
+            dir,
+            counters: &Counters::new(),
+            ui: &(ui.clone() as Arc<dyn subject::Listener>),
+            fail_fast: None,
+            long_after: u64::MAX,
+            sifted: Default::default(),
+            past,
+        })
+    }
+
+    pub(super) fn journal(&self) -> Result<Vec<u8>, Failure> {
+        let path = self.watch.dir.path().join(HISTORY);
+        std::fs::read(&path)
+            .map_err(|e| Failure::infrastructure(format!("cannot read {}: {e}", path.display())))
+    }
+
+    /// Returns a kill of all servers. `why` ends its description.
+    pub(super) fn kill(&self, why: &str, times: [Nanos; 3]) -> Fault {
+        Fault {
+            kind: Kind::Kill,
+            what: format!("kill -9 {}{why}", self.meta.nodes.join(" ")),
+            nodes: self.meta.nodes.clone(),
+            told: Vec::new(),
+            verified: (true, "the processes are gone".to_owned()),
+            times,
+        }
+    }
+
+    /// Notes each process that has ended by itself.
+    pub(super) fn look(&self, bench: &Bench) {
+        bench
+            .cluster
+            .nodes()
+            .iter()
+            .for_each(|node| _ = self.injector.look_at(node));
+    }
+
+    /// Notes that the process of a node has ended after a start at the time `alive`. Returns the shape of its last words.
+    fn ended(&self, node: &Node, ending: String, alive: Nanos, when: Circumstance) -> String {
+        let (seen, said) = (self.watch.clock.now(), self.watch.last_words(&node.name));
+        let shape = signature::shape(said.cause().unwrap_or_default()) + &ending;
+        let (node, restarted_by) = (node.name.clone(), self.faults.last().map(|it| it.fault));
+        let exit = ProcessExit {
+            node,
+            alive,
+            seen,
+            ending,
+            when,
+            restarted_by,
+        };
+        self.watch.record(&Entry::Exit(Ended { exit, said }));
+        shape
+    }
+
+    fn write_faults(&mut self) -> Result<(), Failure> {
+        let new = &self.faults[std::mem::replace(&mut self.written, self.faults.len())..];
+        Ok(new
+            .iter()
+            .try_for_each(|event| self.watch.dir.append_json(FAULTS, event))?)
+    }
+
+    pub(super) fn collect_logs(&self) {
+        // A report can do without them.
+        logs::collect(&self.watch.cluster, &*self.watch.system, &self.watch.dir);
+    }
+
+    fn into_tried(self, end: End) -> Tried {
+        self.runtime.shutdown_background();
+        Tried {
+            end,
+            dir: self.watch.dir,
+            title: String::new(),
+            crash: None,
+            recovery: None,
+            took: None,
+        }
+    }
+
+    /// Lets the ordinary checkers judge the record.
+    pub(super) fn judge(mut self, plan: &Plan<'_>) -> Result<Tried, Failure> {
+        self.write_faults()?;
+        let dir = self.watch.dir.clone();
+        if let Some(lost) = self.watch.unrecorded.get() {
+            return Err(Failure::infrastructure(lost));
+        }
+        if plan.config.run.fail_on_leads {
+            self.collect_logs();
+        }
+        self.meta.duration = self.watch.clock.now();
+        dir.write_json(META, &self.meta)?;
+        let report =
+            subject::run(dir.path(), drive::circumstances(&dir, self.meta.clone())?)?.report;
+        let verdict = VerdictFile::new(&report, Exit::Pass.code());
+        let health = Health::read(dir.path())?;
+        let is_documented = |number| {
+            health
+                .caveats()
+                .iter()
+                .any(|it| report.shows_caveat(number, it))
+        };
+        let Some(found) = verdict
+            .findings
+            .iter()
+            .min_by_key(|it| is_documented(it.number))
+        else {
+            let is_excused = verdict.warnings.iter().any(|it| it.code == EXCUSED);
+            // Nobody can read from a node that may be down.
+            let is_down = self.meta.phases.final_reads.is_none();
+            let doubt = verdict
+                .causes
+                .iter()
+                .find(|it| !(is_excused && is_down && it.code.starts_with("coverage/")));
+            return Ok(self.into_tried(match doubt {
+                Some(doubt) if report.conclusion != Conclusion::Pass => {
+                    End::Undecided(doubt.text.clone())
+                }
+                _ if is_excused => End::Excused,
+                _ => End::Passed,
+            }));
+        };
+        self.collect_logs();
+        let entries: Vec<Entry> = record::lines(&dir.path().join(HEALTH))?;
+        let mut tried = self.into_tried(End::Failed(Sign {
+            is_documented: is_documented(found.number),
+            code: found.code.replace(NO_RESTART, CRASHED),
+            signature: signature::of_finding(dir.path(), found, &entries).unwrap_or_default(),
+        }));
+        tried.title.clone_from(&found.title);
+        Ok(tried)
+    }
+}
+
+/// A trial in progress.
+struct Trial<'a> {
+    plan: &'a Plan<'a>,
+    attempt: &'a Attempt<'a>,
+    crash: Crash,
+    log: Log,
+    /// The time of the last start.
+    started: Nanos,
+    /// The time at which the cluster was ready for calls after the crash.
+    ready: Option<Nanos>,
+    took: Option<[Duration; 2]>,
+}
+
+/// How a life of the servers has ended.
+enum Lived {
+    /// They have answered the calls.
+    Served,
+    /// They have not come back.
+    Lost,
+    Early(End),
+}
+
+impl Bench {
+    /// Tries a state.
+    pub(super) fn try_state(
+        &mut self,
+        plan: &Plan<'_>,
+        attempt: &Attempt<'_>,
+    ) -> Result<Tried, Failure> {
+        let stage = attempt.crash.stage;
+        // The health check of a target may remember what it has put on the servers since their first start.
+        let fresh = (stage != Stage::Working).then(|| {
+            plan.entry
+                .service(&plan.config.target.options, self.cluster.nodes().to_vec())
+        });
+        let fresh = fresh.flatten().transpose()?;
+        let records = attempt.records && stage != Stage::Unformed;
+        self.residents.fill(
+            &attempt.fillings,
+            records.then_some(plan.config.run.write_back.0),
+        )?;
+        let began = Instant::now();
+        let start = self.start(plan, fresh.as_ref(), stage)?;
+        let served = began.elapsed();
+        let crash = match (&start, attempt.twin) {
+            (Start::Ended(..) | Start::Late(_), Some(twin)) => twin(),
+            _ => attempt.crash.clone(),
+        };
+        let started = Nanos(crash.at.0 + DOWN);
+        let zero = began - Duration::from_nanos(started.0);
+        let mut log = Log::new(plan, self, fresh.as_ref().unwrap_or(&self.service), zero)?;
+        log.faults.clone_from(&crash.faults);
+        log.meta.phases.workload = Some(Window {
+            from: Nanos(0),
+            until: crash.at,
+        });
+        let took = Some([served, Duration::ZERO]);
+        let mut trial = Trial {
+            plan,
+            attempt,
+            crash,
+            log,
+            started,
+            ready: None,
+            took,
+        };
+        let mut lived = trial.live(self, fresh.as_ref(), start, attempt.journal)?;
+        let mut recovery = None;
+        if let Lived::Served = lived {
+            let (clock, journal) = (trial.log.watch.clock, trial.log.journal()?);
+            let killing = clock.now();
+            self.residents.kill()?;
+            if let Some(ready) = trial.ready.filter(|_| records) {
+                let traces = self.residents.traces()?;
+                recovery = Some(Origin {
+                    recording: Recording::recovery(
+                        attempt.fillings.clone(),
+                        traces,
+                        began,
+                        Instant::now(),
+                    ),
+                    places: self.residents.places(),
+                    zero,
+                    journal: journal.clone(),
+                    faults: trial.crash.faults.clone(),
+                    after: Some(trial.crash.clone()),
+                    ready,
+                    early: Some(stage),
+                });
+            }
+            trial.started = clock.now();
+            let kill = trial.log.kill(
+                " after the recovery",
+                [killing, trial.started, trial.started],
+            );
+            kill.add_to(&mut trial.log.faults);
+            let start = self.start(plan, fresh.as_ref(), stage)?;
+            trial
+                .took
+                .iter_mut()
+                .for_each(|took| took[0] += clock.now().since(trial.started));
+            lived = trial.live(self, fresh.as_ref(), start, &journal)?;
+        }
+        let Trial {
+            log, crash, took, ..
+        } = trial;
+        let mut tried = match lived {
+            _ if plan.stop.is_stopped() => log.into_tried(End::PutOff),
+            Lived::Early(end) => log.into_tried(end),
+            Lived::Served | Lived::Lost => log.judge(plan)?,
+        };
+        tried.recovery = recovery.filter(|_| tried.end == End::Passed);
+        (tried.crash, tried.took) = (Some(crash), took);
+        Ok(tried)
+    }
+
+    /// Starts the servers, and waits for them for about their usual time.
+    fn start(
+        &mut self,
+        plan: &Plan<'_>,
+        fresh: Option<&Service>,
+        stage: Stage,
+    ) -> Result<Start, Failure> {
+        let system = fresh.unwrap_or(&self.service).system();
+        self.residents.start()?;
+        let check = || match stage {
+            Stage::Unformed => Ok(()),
+            Stage::Unprepared | Stage::Working => {
+                system.check_health(&self.cluster, Duration::ZERO)
+            }
+        };
+        self.residents
+            .await_start(self.usual * 3 + SLACK, &plan.stop, check)
+    }
+}
+
+impl Trial<'_> {
+    /// Follows the servers from a start until they have answered the calls. `journal` has the calls so far.
+    fn live(
+        &mut self,
+        bench: &mut Bench,
+        fresh: Option<&Service>,
+        start: Start,
+        journal: &[u8],
+    ) -> Result<Lived, Failure> {
+        let (plan, is_first) = (self.plan, self.ready.is_none());
+        self.log.write_faults()?;
+        let past = Past {
+            journal,
+            until: if is_first {
+                self.crash.at
+            } else {
+                self.started
+            },
+            crashes: self.crash.number + usize::from(!is_first),
+        };
+        let trouble = match start {
+            Start::Serves => None,
+            Start::Late(_) if self.crash.stage == Stage::Unformed => None,
+            Start::Late(answer) => Some((signature::shape(&answer), None)),
+            Start::Ended(node, ending) => {
+                bench.residents.bury(&node)?;
+                Some((
+                    self.log
+                        .ended(&node, ending, self.started, Circumstance::Starting),
+                    Some(node),
+                ))
+            }
+        };
+        let recovering = Recovering {
+            watch: self.log.watch.clone(),
+            injector: Arc::clone(&self.log.injector),
+            settle: self.log.settle,
+            blame: true,
+            stop: plan.stop.clone(),
+        };
+        let mut recovered = Recovered::default();
+        if let Some((shape, node)) = trouble {
+            self.took = None;
+            if let Some(end) = (self.attempt.gate)(&self.crash, &shape) {
+                return Ok(Lived::Early(end));
+            }
+            match node.filter(|_| self.crash.stage == Stage::Unformed) {
+                Some(node) => recovered = self.start_again(bench, &node)?,
+                None => recovered = self.log.runtime.block_on(recovering.serves()),
+            }
+        } else if self.crash.stage == Stage::Unformed {
+            self.took = None;
+            return Ok(Lived::Early(End::Passed));
+        }
+        recovered.failure.take().map_or(Ok(()), Err)?;
+        let service = fresh.unwrap_or(&bench.service);
+        let is_alone = bench.cluster.nodes().len() == 1;
+        let is_lost = recovered.lost || is_alone && !recovered.is_whole() || plan.stop.is_stopped();
+        if is_first
+            && !is_lost
+            && self.crash.stage == Stage::Unprepared
+            && let Err(failure) = plan.prepare(service, &bench.cluster)
+        {
+            return Ok(Lived::Early(End::Undecided(failure.message)));
+        }
+        let mut clients = self.log.clients(
+            plan,
+            service,
+            bench.lacks.clone(),
+            Some(past),
+            Duration::ZERO,
+        )?;
+        let (clock, settle, watch) = (
+            self.log.watch.clock,
+            self.log.settle,
+            self.log.watch.clone(),
+        );
+        let ready = clock.now();
+        self.ready.get_or_insert(ready);
+        self.log.meta.phases.heal = Some(Window {
+            from: self.crash.at,
+            until: ready,
+        });
+        self.log.meta.phases.final_reads = self.log.runtime.block_on(async {
+            let mut read = None;
+            if !is_lost {
+                let phase = clients.look(&plan.stop, settle).await?;
+                read = Some(Window {
+                    from: phase.started,
+                    until: phase.ended,
+                });
+            }
+            if !is_lost && is_first {
+                clients.expect_writes();
+                recovering
+                    .takes_writes(&mut *clients, clock.now(), &mut recovered)
+                    .await?;
+            } else if !is_lost && !is_alone {
+                let stop = plan.stop.clone();
+                blocking(move || watch.compare(settle, true, &stop)).await;
+            }
+            clients.close().await.map(|()| read)
+        })?;
+        self.took
+            .iter_mut()
+            .for_each(|took| took[1] += clock.now().since(ready));
+        match (self.took, bench.residents.ended()?) {
+            (Some(_), None) => {}
+            (Some(_), Some((node, ending))) if recovered.ended.is_empty() => {
+                _ = self.log.ended(&node, ending, ready, Circumstance::Running)
+            }
+            _ => self.log.look(bench),
+        }
+        let is_over = is_lost
+            || recovered.lost
+            || is_first && self.log.watch.so_far(|it| it.is_lost()) == Some(true);
+        Ok(if is_over { Lived::Lost } else { Lived::Served })
+    }
+
+    /// Starts a server again that has ended at its start, and cannot be asked for more than to stay.
+    fn start_again(&self, bench: &mut Bench, node: &Node) -> Result<Recovered, Failure> {
+        let from = self.log.watch.clock.now();
+        bench.residents.kill()?;
+        if let Start::Ended(again, ending) = bench.start(self.plan, None, Stage::Unformed)? {
+            self.log.ended(&again, ending, from, Circumstance::Starting);
+            bench.residents.bury(&again)?;
+            self.log.watch.record(&Entry::Recovery(Recovery {
+                from,
+                until: self.log.watch.clock.now(),
+                down: Vec::from_iter((again == *node).then_some(again.name)),
+                unwell: None,
+            }));
+        }
+        let mut recovered = Recovered::default();
+        recovered.lost = true;
+        Ok(recovered)
+    }
+}

@@ -1,0 +1,107 @@
+//! Tests crash states: on a small server with one chosen flaw, and on etcd.
+
+use subject::crashes::Tally;
+
+use super::health::{read, write_adapter};
+use crate::{
+    faults::root,
+    support::{Ended, Shell},
+};
+
+/// Tries the crash states of the server with a flaw.
+fn run(shell: &Shell, flaw: &str, more: &str) -> Ended {
+    write_adapter(shell, flaw);
+    let line = format!(
+        "run flawed.yaml --lab 1 --set schedule.crashes.record=500ms --set run.settle=3s --rate 30/s --reads 0.2 {more}"
+    );
+    shell.judged(&Vec::from_iter(line.split_whitespace()))
+}
+
+fn tally(shell: &Shell) -> Tally {
+    serde_json::from_str(&read(shell, Tally::FILE)).expect("JSON")
+}
+
+#[test]
+#[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
+fn a_store_that_syncs_passes_in_all_states_and_one_that_does_not_fails_in_one_that_repeats() {
+    let _alone = root::alone(&["/usr/bin/python3"]);
+    let shell = Shell::new();
+    run(&shell, "syncs", "--time 10m")
+        .code(0)
+        .says("tried: all of them");
+    let all = tally(&shell);
+    assert!(
+        all.in_recovery > 0 && all.states > all.in_recovery,
+        "{all:?}"
+    );
+
+    run(&shell, "none", "--time 10m --fail-fast")
+        .code(1)
+        .says("power loss of n1 ");
+    let report = read(&shell, "bug.md");
+    assert!(
+        report.contains("journal: ") && report.contains("data-n1.tar.zst"),
+        "{report}"
+    );
+    shell
+        .schism(&["repro", "latest", "--tries", "2"])
+        .code(1)
+        .says("2 of 2");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
+    fn kills_lose_nothing_and_a_server_that_does_not_come_back_fails() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        run(&shell, "none", "--time 10m --faults kill")
+            .code(0)
+            .says("tried: all of them");
+        for (flaw, finding) in [
+            ("refuses", "does not start"),
+            ("takes-no-writes", "takes no writes"),
+        ] {
+            run(&shell, flaw, "--faults kill --fail-fast")
+                .code(1)
+                .says(finding);
+        }
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
+    fn a_hunt_begins_with_crash_states_and_remembers_those_that_are_exhausted() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        write_adapter(&shell, "none");
+        let hunt = [
+            "hunt",
+            "flawed.yaml",
+            "--lab",
+            "1",
+            "--budget",
+            "2m",
+            "--until-fail",
+        ];
+        shell
+            .schism(&hunt)
+            .code(1)
+            .says("at every file operation")
+            .says("1 cluster")
+            .says("3 of 3");
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse and etcd"]
+    fn three_members_of_etcd_lose_power_at_one_instant() {
+        let _alone = root::alone(&["etcd"]);
+        let shell = Shell::new();
+        let line = "run etcd --lab 3 --schedule crashes --faults lose-unsynced --time 20s --workload set-full";
+        let ended = shell.judged(&Vec::from_iter(line.split(' ')));
+        ended.says(" tried");
+        assert!(tally(&shell).tried > tally(&shell).failed + tally(&shell).undecided);
+        assert!(read(&shell, "faults.jsonl").contains("power loss of n1 n2 n3 "));
+    }
+}
