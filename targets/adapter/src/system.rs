@@ -165,6 +165,9 @@ pub(crate) fn serving(
 ) -> Result<(), Error> {
     let deadline = Instant::now() + patience;
     let target = AdapterTarget::new(Arc::clone(file), addresses.clone(), ANSWER);
+    // With pinned tokens, all spaces have one name. The key that is read here must not be one of the workload.
+    let space = format!("{}h", target.space());
+    let target = target.in_space(&space);
     let until_it_serves = async |(name, at): (&String, &Address)| {
         let node = Node::new(name, &at.host);
         loop {
