@@ -180,7 +180,11 @@ impl Page<'_> {
         match self.r.conclusion {
             Conclusion::Pass => format!(
                 "No violation found in {}",
-                count(self.r.stats.counts.total(), "call", "calls")
+                crate::states::tried(self.r).unwrap_or_else(|| count(
+                    self.r.stats.counts.total(),
+                    "call",
+                    "calls"
+                ))
             ),
             Conclusion::Unknown => "No violation found, but not enough evidence to pass".to_owned(),
             Conclusion::Fail => {

@@ -46,6 +46,7 @@ mod ribbon;
 mod series;
 pub mod served;
 mod sides;
+pub mod states;
 mod stats;
 mod story;
 pub mod summary;

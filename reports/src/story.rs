@@ -132,8 +132,10 @@ fn result(report: &Report) -> String {
     let judged = grouped(report.stats.counts.total());
     match report.conclusion {
         Conclusion::Pass => format!(
-            "No violation was found in {} calls. This is evidence, not proof.",
-            judged
+            "No violation was found in {}. This is evidence, not proof.",
+            crate::states::tried(report).map_or(format!("{judged} calls"), |states| format!(
+                "{states}; these calls and faults are those of one state"
+            ))
         ),
         Conclusion::Unknown => {
             let why = report.causes.first().map_or("", |c| c.text.as_str());

@@ -192,7 +192,11 @@ fn headline(out: &mut String, report: &Report, style: Style) {
     match report.findings.len() {
         0 if report.conclusion == Conclusion::Pass => facts.push(format!(
             "no violation found in {}",
-            count(report.stats.counts.total(), "op", "ops")
+            crate::states::tried(report).unwrap_or_else(|| count(
+                report.stats.counts.total(),
+                "op",
+                "ops"
+            ))
         )),
         0 => {}
         n => facts.push(count(n as u64, "finding", "findings")),

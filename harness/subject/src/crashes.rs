@@ -3,7 +3,10 @@
 use std::path::Path;
 
 use checkers::{Cause, Check, Evidence, Verdict};
-use reports::number::{count, grouped};
+use reports::{
+    number::{count, grouped},
+    states,
+};
 use serde::{Deserialize, Serialize};
 
 /// The code of the doubt that some states got no verdict, or that there were none.
@@ -80,13 +83,13 @@ impl Tally {
         words
     }
 
-    /// Returns the check `crashes`. Its findings are those of the other checks.
+    /// Returns the check `states`. Its findings are those of the other checks.
     pub(crate) fn check(&self) -> Check {
         let counts = [
             ("file operations", self.operations),
-            ("states", self.states),
+            (states::KNOWN, self.states),
             ("states of a recovery", self.in_recovery),
-            ("states tried", self.tried),
+            (states::TRIED, self.tried),
         ];
         let doubt = |text| {
             Verdict::Unknown(Cause {
@@ -97,9 +100,9 @@ impl Tally {
             })
         };
         Check {
-            name: "crashes".to_owned(),
+            name: states::CHECK.to_owned(),
             decides: format!(
-                "the servers recover from a crash before any file operation ({})",
+                "each crash state that was tried has a verdict ({})",
                 self.words()
             ),
             verdict: match self {

@@ -158,12 +158,15 @@ mod tests {
             kinds: kinds.map(|it| (it.to_owned(), it != "power")).into(),
             calls: 1200,
             strikes: [("kill".to_owned(), 2)].into(),
+            states: 884,
+            exhausted: ["bank on 1 with kill".to_owned()].into(),
         });
         let lines = hunt.coverage(&map).into_iter();
         assert_eq!(
             Vec::from_iter(lines.map(|(label, text)| format!("{label}  {text}"))),
             [
-                "covered  1,200 calls · 1 of 3 workloads (bank) · 2 strikes (kill × 2)",
+                "covered  1,200 calls · 1 of 3 workloads (bank) · 2 strikes (kill × 2) · 884 crash states",
+                "exhausted  the crash states of bank on 1 with kill",
                 "no verdict on  workloads: queue · faults: pause",
                 "never tried  workloads: log · faults: disk · 1 of the 1 moments seen",
                 "not possible  faults: power",

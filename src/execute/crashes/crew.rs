@@ -33,7 +33,7 @@ const LOOK: Duration = Duration::from_millis(400);
 /// The share of a processor that must be idle for a further lab.
 const IDLE: f64 = 0.4;
 /// The largest number of labs for each processor.
-const LABS: usize = 4;
+const LABS: usize = 8;
 /// The memory that must be free for each node of a further lab.
 const MEMORY: u64 = 1 << 30;
 /// A trial is slow if it takes this much longer than ten starts.
