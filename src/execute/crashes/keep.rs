@@ -110,6 +110,7 @@ pub(super) fn offer(
     ));
     if plan.config.run.fail_fast && !sign.is_documented {
         board.close();
+        plan.stop.stop();
     }
     let saved = tried
         .crash

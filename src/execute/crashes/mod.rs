@@ -27,14 +27,17 @@ use generator::Seed;
 use nemesis::{FaultSpec, Survive};
 use reports::RunMeta;
 use runner::StopToken;
-use subject::{exit::Failure, settings::Settings};
+use subject::{
+    exit::{Exit, Failure},
+    settings::Settings,
+};
 
 use self::{bench::Bench, board::Board, keep::Scratch};
 use super::drive::{Concluded, Ready};
 use crate::{
     config::{Config, Crashes},
     output::ui::Ui,
-    process::signals::Signals,
+    process::signals::{Hears, Signals, Wish},
     registry::RegisteredTarget,
 };
 
@@ -48,8 +51,18 @@ struct Plan<'a> {
     meta: RunMeta,
     ways: Ways,
     scratch: &'a Scratch,
+    /// Ends all trials: at a signal, or at the first bug with `--fail-fast`.
     stop: StopToken,
     ui: &'a Arc<Ui>,
+}
+
+/// Passes a signal on to the trials.
+struct Relay(StopToken);
+
+impl Hears for Relay {
+    fn wish(&self, _: Wish, _: Exit) {
+        self.0.stop();
+    }
 }
 
 /// Makes the run. `runs` is the folder of all runs.
@@ -70,6 +83,8 @@ pub(super) fn run(
         ..
     } = ready;
     let signals = Signals::watch()?;
+    let relay = Arc::new(Relay(StopToken::new()));
+    signals.tell(&relay);
     let _ear = signals.listen()?;
     let scratch = Scratch::new()?;
     let mut plan = Plan {
@@ -85,9 +100,10 @@ pub(super) fn run(
         meta,
         ways: ways(&config),
         scratch: &scratch,
-        stop: signals.stop().clone(),
+        stop: relay.0.clone(),
         ui,
     };
+    plan.go_on()?;
     let mut bench = Bench::new(&plan, cluster, service)?;
     let board = match &plan.options.state {
         Some(state) => keep::again(&mut plan, &mut bench, state, &dir)?,

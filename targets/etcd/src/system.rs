@@ -113,6 +113,12 @@ impl Etcd {
         let client = format!("http://{}:{CLIENT_PORT}", node.address);
         let (name, own) = (node.name.as_str(), peer_url(node));
         let data = Self::data();
+        // In milliseconds. Faults last only seconds, so a cluster gets half of etcd's defaults. A single member cannot lose its
+        // leadership, and only waits for the timeout at each start.
+        let (heartbeat, election) = match self.nodes.len() {
+            1 => ("10", "50"),
+            _ => ("50", "500"),
+        };
         let argv = [
             "etcd",
             "--name",
@@ -133,13 +139,10 @@ impl Etcd {
             cluster,
             "--initial-cluster-token",
             "schism",
-            // The heartbeat interval and the election timeout (in milliseconds) are half of etcd's defaults. Faults last only
-            // seconds, so a new leader should be elected within one second. Such low values work because the latency between the
-            // nodes is low.
             "--heartbeat-interval",
-            "50",
+            heartbeat,
             "--election-timeout",
-            "500",
+            election,
             "--logger",
             "zap",
             "--log-outputs",

@@ -48,6 +48,15 @@ said=$(nats-server -t -c "$conf" 2>&1) || case $2$said in
 esac || { printf '%s\n' "$said" >&2; exit 1; }
 "#;
 
+/// Starts a server. If its release never changes (`$3`), the choice of [`CONFIGURED`] is kept, which takes as long as a start.
+fn serve() -> String {
+    format!(
+        r#"PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
+[ "$1/chosen" -nt "$1/nats.conf" ] && read -r conf <"$1/chosen" || {{{CONFIGURED}[ -z "$3" ] || echo "$conf" >"$1/chosen"; }}
+exec nats-server -c "$conf""#
+    )
+}
+
 /// Creates the directory of a node, with the configuration from the standard input.
 const PREPARE: &str =
     r#"umask 077 && mkdir -p "$1/data" && cat >"$1/nats.conf" && sync "$1/nats.conf" "$1""#;
@@ -282,8 +291,8 @@ impl Replicas for Nats {
 
 impl Daemons for Nats {
     fn daemon(&self, _: &Node) -> Daemon {
-        let run = format!(r#"{CONFIGURED}exec nats-server -c "$conf""#);
-        let run = Command::script(&run, [HOME, &self.options.sync_interval]);
+        let stays = self.upgrades().map_or("stays", |_| "");
+        let run = Command::script(&serve(), [HOME, &self.options.sync_interval, stays]);
         Daemon {
             argv: self.release.daemon(run.argv),
             directory: HOME.to_owned(),
