@@ -146,7 +146,7 @@ pub(super) fn work(
     }
 }
 
-/// Returns whether the servers come back on a state in their usual time, and pass.
+/// Returns whether the servers come back on a state, and pass. Before they have ever worked, they get only their usual time.
 fn passes(
     plan: &Plan<'_>,
     bench: &mut Bench,
@@ -160,7 +160,7 @@ fn passes(
         twin: None,
         journal: &origin.journal,
         records: false,
-        gate: &|_, _| Some(End::PutOff),
+        gate: &|_, _| (stage != Stage::Working).then_some(End::PutOff),
     };
     let end = bench.try_state(plan, &attempt)?.end.clone();
     plan.ui.aside(&format!("control, {stage:?}: {end:?}"));
@@ -184,7 +184,7 @@ fn further_bench(
     service.system().install(&cluster)?;
     let mut bench = Bench::new(plan, cluster, service)?;
     bench.form(plan)?;
-    bench.usual = bench.usual.max(usual);
+    bench.usual = usual;
     let fits = passes(
         plan,
         &mut bench,
@@ -192,7 +192,6 @@ fn further_bench(
         &origin.recording.end(),
         Stage::Working,
     )?;
-    bench.usual = usual;
     match fits {
         true => Ok((held, bench)),
         false => Err(Failure::infrastructure(

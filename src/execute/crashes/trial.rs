@@ -9,7 +9,7 @@ use std::{
 };
 
 use agent::crashes::{Filling, Recording};
-use checkers::health::{CRASHED, NO_RESTART};
+use checkers::health::{CRASHED, NO_RECOVERY, NO_RESTART};
 use control::{Cluster, Node};
 use history::{Nanos, fault::FaultEvent};
 use kit::{Lacks, Service};
@@ -368,6 +368,8 @@ struct Trial<'a> {
     /// The time at which the cluster was ready for calls after the crash.
     ready: Option<Nanos>,
     took: Option<[Duration; 2]>,
+    /// The shape of the last warning of a single server that was late. The health check gives one answer for many causes.
+    warning: String,
 }
 
 /// How a life of the servers has ended.
@@ -422,6 +424,7 @@ impl Bench {
             started,
             ready: None,
             took,
+            warning: String::new(),
         };
         let mut lived = trial.live(self, fresh.as_ref(), start, attempt.journal)?;
         let mut recovery = None;
@@ -461,13 +464,22 @@ impl Bench {
             lived = trial.live(self, fresh.as_ref(), start, &journal)?;
         }
         let Trial {
-            log, crash, took, ..
+            log,
+            crash,
+            took,
+            warning,
+            ..
         } = trial;
         let mut tried = match lived {
             _ if plan.stop.is_stopped() => log.into_tried(End::PutOff),
             Lived::Early(end) => log.into_tried(end),
             Lived::Served | Lived::Lost => log.judge(plan)?,
         };
+        if let End::Failed(sign) = &mut tried.end
+            && sign.code == NO_RECOVERY
+        {
+            sign.signature += &warning;
+        }
         tried.recovery = recovery.filter(|_| tried.end == End::Passed);
         (tried.crash, tried.took) = (Some(crash), took);
         Ok(tried)
@@ -516,7 +528,13 @@ impl Trial<'_> {
         let trouble = match start {
             Start::Serves => None,
             Start::Late(_) if self.crash.stage == Stage::Unformed => None,
-            Start::Late(answer) => Some((signature::shape(&answer), None)),
+            Start::Late(answer) => {
+                if let [node] = bench.cluster.nodes() {
+                    let said = self.log.watch.last_words(&node.name);
+                    self.warning = signature::shape(said.warning().unwrap_or_default());
+                }
+                Some((signature::shape(&answer) + &self.warning, None))
+            }
             Start::Ended(node, ending) => {
                 bench.residents.bury(&node)?;
                 Some((

@@ -25,6 +25,8 @@ const PID_FILE: &str = "/run/schism-zookeeper.pid";
 const PROGRAM: &str = "/usr/share/zookeeper/bin/zkServer.sh";
 /// The time within which a server must report its status.
 const ANSWER: Duration = Duration::from_secs(1);
+/// The time after which a question is asked again. A server never answers one that comes in the midst of its start.
+const UNHEARD: Duration = Duration::from_millis(150);
 
 /// A script that creates the directory $1 on a node, and stores its standard input there as ZooKeeper's configuration. The server
 /// rewrites `zoo.cfg`, so `first.cfg` keeps a copy. $2 and $3 configure the libraries through which ZooKeeper's own archives log.
@@ -48,13 +50,14 @@ log4j.appender.out.layout.ConversionPattern=%d{ISO8601} %p %c{1} - %m%n
 /// A script that runs a server. $1 is the server's directory, $2 is its number, and the other arguments are options of `java`.
 ///
 /// The script writes the number to `myid` at each start, because a fault may have removed this file along with the other data. The
-/// script also limits the interval between the server's election messages to one second. ZooKeeper's default limit is a minute.
+/// script also limits the interval between the server's election messages to one second. ZooKeeper's default limit is a minute. Without the
+/// JVM's second compiler, a start takes less processor time.
 const RUN: &str = r#"
 home=$1
 mkdir -p "$home/data" || exit 1
 grep -qsx "$2" "$home/data/myid" || { echo "$2" >"$home/data/myid" && sync -d "$home/data/myid"; } || exit 1
 shift 2
-exec java -Xmx256m -XX:+UseSerialGC -XX:-UsePerfData -cp "$home:$jars" -Dzookeeper.fastleader.maxNotificationInterval=1000 \
+exec java -Xmx256m -XX:+UseSerialGC -XX:-UsePerfData -XX:TieredStopAtLevel=1 -cp "$home:$jars" -Dzookeeper.fastleader.maxNotificationInterval=1000 \
   -Dorg.slf4j.simpleLogger.showDateTime=true "-Dorg.slf4j.simpleLogger.dateTimeFormat=yyyy-MM-dd'T'HH:mm:ss.SSSXXX" \
   -Dorg.slf4j.simpleLogger.showShortLogName=true "$@" org.apache.zookeeper.server.quorum.QuorumPeerMain "$home/zoo.cfg"
 "#;
@@ -95,7 +98,13 @@ impl Zookeeper {
     ///
     /// A server that does not answer at all is blamed before the servers that only wait for a quorum.
     fn healthy(&self) -> Result<(), Unhealthy> {
-        let ask = async |node: &Node| self.access.command(node, "srvr").await;
+        let ask = async |node: &Node| {
+            let command = || self.access.command(node, "srvr");
+            match tokio::time::timeout(UNHEARD, command()).await {
+                Ok(answer) => answer,
+                Err(_) => command().await,
+            }
+        };
         for (node, answer) in kit::ask_all(&self.nodes, SESSION, ask) {
             answer.map_err(Unhealthy::at(&node))?;
         }

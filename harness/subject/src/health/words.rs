@@ -37,6 +37,10 @@ static TROUBLE: LazyLock<[Regex; 2]> = LazyLock::new(|| {
     let patterns = [r"\w(Exception|Error)\b", r"(?i)fatal|error|\[(FTL|ERR)\]"];
     patterns.map(|pattern| Regex::new(pattern).expect("the pattern is valid"))
 });
+/// Lines that report a warning, or worse.
+static WARNING: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(?i)\b(warn|warning|wrn|err|error|fatal|ftl)\b").expect("the pattern is valid")
+});
 /// The line with which a logger of the JVM begins an exception.
 static THROWN: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^[\w.$]+(Exception|Error)\b").expect("the pattern is valid"));
@@ -189,6 +193,12 @@ impl LastWords {
         let lines = Vec::from_iter(self.lines().zip(before).filter(|it| !warned(it)));
         let last = |pattern: &Regex| Some(lines.iter().rfind(|it| pattern.is_match(it.0))?.0);
         patterns.find_map(last).or_else(|| self.lines().last())
+    }
+
+    /// Returns the last warning or error of a process that still runs.
+    pub fn warning(&self) -> Option<&str> {
+        let mut lines = self.tail.iter().map(String::as_str);
+        lines.rfind(|line| WARNING.is_match(line))
     }
 
     /// Returns the exception that ended a JVM. Other threads may have logged after it, so it need not be among the last lines.
