@@ -87,6 +87,7 @@ struct ErasedProduct {
     descriptions: &'static [(&'static str, &'static str)],
     run_defaults: &'static [(&'static str, &'static str)],
     safe: &'static str,
+    client_options: &'static [&'static str],
     software: Option<&'static Software>,
     error_classes: &'static [ErrorClass],
 }
@@ -163,6 +164,7 @@ impl RegisteredTarget {
                 descriptions: P::OPTIONS,
                 run_defaults: P::DEFAULTS,
                 safe: P::SAFE,
+                client_options: P::CLIENT_OPTIONS,
                 software: P::SOFTWARE,
                 error_classes: P::ERROR_CLASSES,
             }),
@@ -340,6 +342,11 @@ impl RegisteredTarget {
     pub(crate) fn safe(&self) -> &'static str {
         let own = self.product.as_ref().map_or("", |p| p.safe);
         self.file.map_or(own, AdapterFile::safe)
+    }
+
+    /// Returns the options that change only what the clients do.
+    pub(crate) fn client_options(&self) -> &'static [&'static str] {
+        self.product.as_ref().map_or(&[], |p| p.client_options)
     }
 
     /// Returns the classes of errors that the target's clients record, apart from those that all targets share.

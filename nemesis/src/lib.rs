@@ -36,6 +36,7 @@ mod schedule;
 mod search;
 mod sight;
 mod spec;
+pub mod story;
 mod unfit;
 mod upload;
 

@@ -66,6 +66,8 @@ pub struct Facts {
     pub filesystems: Option<String>,
     /// Whether the servers were started on directories that were built from a recording.
     pub is_state: bool,
+    /// If the run was a story, its steps: the time of each, the order in words, and the fault that it has injected.
+    pub story: Vec<(Nanos, String, Option<FaultId>)>,
 }
 
 /// What a server has said of its failure.
@@ -298,7 +300,21 @@ fn steps(report: &Report, facts: &Facts, view: &FindingView) -> String {
             nanos(meta.duration)
         ),
     ];
-    let faults = faults_until(report, until);
+    let mut faults = faults_until(report, until);
+    if !facts.story.is_empty() {
+        steps[1] = format!(
+            "Keep the clients quiet. {} After each of the next steps, wait until the nodes that run have settled, and read all data on each.",
+            text(&facts.load)
+        );
+        for (at, order, id) in facts.story.iter().filter(|(at, ..)| *at <= until) {
+            let fault = faults.iter().find(|fault| Some(fault.span.id) == *id);
+            let commands = fault
+                .map(|fault| commands(facts, fault))
+                .unwrap_or_default();
+            steps.push(format!("{} ({at}){commands}", text(order)));
+        }
+        faults.clear();
+    }
     let (earlier, last) = faults.split_at(faults.len().saturating_sub(MAX_STEPS));
     if !earlier.is_empty() {
         let earlier = count(earlier.len() as u64, "earlier fault", "earlier faults");
@@ -348,6 +364,12 @@ fn step(report: &Report, facts: &Facts, fault: &FaultView, until: Nanos) -> Stri
     if !record.took_effect() {
         out.push_str(" The test could not confirm that this fault took effect.");
     }
+    out + &commands(facts, fault)
+}
+
+/// Returns the commands that the nodes have run for a fault, as the rest of an item of a list.
+fn commands(facts: &Facts, fault: &FaultView) -> String {
+    let (record, mut out) = (&fault.span, String::new());
     for node in record.nodes.iter().filter(|_| record.kind != POWER) {
         if let Some(commands) = told(facts, fault, node) {
             // The block belongs to the item of the list, whose number may have two digits.

@@ -2,6 +2,7 @@
 
 mod covered;
 mod filesystems;
+mod moments;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 pub use self::{
     covered::Covered,
     filesystems::{Trial, Trials},
+    moments::Moments,
 };
 use crate::{
     across::{Ending, Fingerprint, POLICY},
@@ -250,7 +252,7 @@ impl Hunt {
         all.filter(|it| it.excuse.is_some() == excused).collect()
     }
 
-    /// Returns the work so far in one line: `12 clusters · 340 faults · 61 moments seen, 54 struck, none new for 20:00`.
+    /// Returns the work so far in one line: `12 clusters · 340 faults · struck at 54 of 61 file operations, none new for 20:00`.
     pub fn work(&self, map: &Map) -> String {
         let mut parts = vec![
             count(self.clusters.len() as u64, "cluster", "clusters"),
@@ -258,8 +260,7 @@ impl Hunt {
         ];
         parts.extend(self.states());
         if !map.is_empty() {
-            let seen = count(map.len() as u64, "moment", "moments");
-            let mut part = format!("{seen} seen, {} struck", struck(map));
+            let mut part = Moments::of_map(map).words();
             let quiet = self.seconds - self.discoveries.values().copied().fold(0.0, f64::max);
             if quiet >= 120.0 {
                 part.push_str(&format!(", none new for {}", clock(quiet)));
@@ -305,11 +306,6 @@ pub fn clock(seconds: f64) -> String {
         (0, minutes, seconds) => format!("{minutes}:{seconds:02}"),
         (hours, minutes, seconds) => format!("{hours}:{minutes:02}:{seconds:02}"),
     }
-}
-
-fn struck(map: &Map) -> usize {
-    let hit = |ways: &&BTreeMap<String, (u64, u64)>| ways.values().any(|tries| tries.0 > 0);
-    map.values().filter(hit).count()
 }
 
 struct Row<'a> {
@@ -366,10 +362,7 @@ impl Page<'_> {
             (self.h.clusters.len().to_string(), "clusters"),
             (self.h.faults().to_string(), "faults"),
         ];
-        if !self.map.is_empty() {
-            let moments = format!("{} of {}", struck(self.map), self.map.len());
-            tiles.push((moments, "moments struck"));
-        }
+        tiles.extend(Moments::of_map(self.map).tiles());
         tiles
     }
 

@@ -58,7 +58,7 @@ pub(crate) fn nanos(n: Nanos) -> String {
 }
 
 /// Returns the items of a list as text: `a`, `a and b`, `a, b and c`.
-pub(crate) fn list<S: AsRef<str>>(items: &[S]) -> String {
+pub fn list<S: AsRef<str>>(items: &[S]) -> String {
     match items {
         [] => String::new(),
         [one] => one.as_ref().to_owned(),

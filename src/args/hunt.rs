@@ -22,7 +22,7 @@ Examples:
     ).long_help(None)),
     mut_arg("budget", searching("Time limit for the whole hunt. Fetching the server does not count. Default: 10m")),
     mut_arg("until_fail", searching("Stop searching at the first new bug; then confirm and shrink it")),
-    mut_arg("jobs", searching("Run up to N clusters at once. This needs the embedded target or --lab N")),
+    mut_arg("jobs", searching("Run N clusters at once. This needs the embedded target or --lab N. By default, clusters are added while processors are idle")),
     mut_arg("shard", searching("Hunt as part I of N, or `auto`; the parts draw different clusters, and `schism merge` joins them")),
     mut_arg("profile", searching("Apply this profile of the configuration")),
     mut_arg("lab", |arg| arg.help("Create local clusters of at most N nodes (needs root), or use the lab with this name")),

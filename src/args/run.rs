@@ -132,7 +132,7 @@ pub(crate) struct RunArgs {
     /// Order of the faults; a configuration file offers more control.
     #[arg(
         long,
-        value_name = "overlapping|one-at-a-time|mix|search|crashes",
+        value_name = "overlapping|one-at-a-time|mix|search|crashes|story",
         help_heading = "Faults"
     )]
     pub(crate) schedule: Option<String>,

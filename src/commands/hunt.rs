@@ -45,11 +45,12 @@ fn terms(args: &HuntArgs) -> Result<Terms<'_>, Failure> {
     }
     let shard = args.run.campaign.shard.as_deref();
     let shard = shard.map(|text| Shard::read(text, |name| std::env::var(name).ok()));
+    let jobs = layers.is_set("jobs").then_some(config.jobs);
     Ok(Terms {
         args,
         layers: layers.of_one(),
         budget,
-        jobs: config.jobs,
+        jobs,
         seed: choose(config.run.seed)?,
         shard: shard.transpose().map_err(Failure::usage)?,
     })

@@ -43,6 +43,7 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
             .and_then(|it| it.state.as_ref())
         {
             Some(_) => "on the directories of its crash".to_owned(),
+            None if replay.story().is_some() => format!("{} each", replay.length()?),
             None => format!("{} each", config.run.time),
         },
         replay.wanted.text(),

@@ -13,7 +13,7 @@ use crate::{
     publish::{baseline, index, rate::Rate, rejudge},
     repeat::{
         replay::{Replay, lines_text},
-        shrink::{Best, Search, Stop, faults, size, sizes},
+        shrink::{Best, Search, Stop, size, sizes},
     },
 };
 
@@ -26,12 +26,12 @@ pub(crate) fn shrink(args: &ShrinkArgs, terminal: &Terminal) -> Result<Exit, Fai
     let mut whole = Replay::of(&args.what, args.class.as_deref(), terminal)?;
     // If the user asks for one kind of violation, a try must not end at the first violation, which may be of another kind.
     whole.fast = args.class.is_none();
-    let lines = whole.script()?;
+    let over = format!(" over {}", whole.config()?.run.time);
     terminal.say(&format!(
-        "{}: {} over {}, looking for {}, time limit {budget}\n",
+        "{}: {}{}, looking for {}, time limit {budget}\n",
         whole.name,
-        faults(lines.len()),
-        whole.config()?.run.time,
+        whole.length()?,
+        whole.story().map_or(over, |_| String::new()),
         whole.wanted.text(),
     ));
     let signals = Signals::watch()?;
@@ -75,17 +75,26 @@ impl Best {
         let to = to.map_or_else(|| self.replay.home.clone(), Path::to_path_buf);
         self.replay.write(&to)?;
         let config = self.replay.config()?;
-        let lines = self.replay.script()?;
+        let (time, lines) = match self.replay.story() {
+            Some(steps) => (
+                "a story".to_owned(),
+                steps.iter().map(|step| format!("  {step}\n")).collect(),
+            ),
+            None => (
+                config.run.time.to_string(),
+                lines_text(&self.replay.script()?),
+            ),
+        };
         terminal.print(&format!(
             "smallest: {}, {}{} in {}\n{}",
-            faults(lines.len()),
+            self.replay.length()?,
             sizes(&config)
                 .into_iter()
                 .map(|(name, n)| size(name, n) + ", ")
                 .collect::<String>(),
-            config.run.time,
+            time,
             self.rate,
-            lines_text(&lines),
+            lines,
         ));
         self.calls(&to.with_extension("jsonl"), terminal)?;
         let class = match &self.replay.wanted.classes[..] {

@@ -10,7 +10,7 @@ cluster:                 # { lab: 5 }, or { nodes: [db1, db2, db3], ssh: { user:
 workload: register       # the workload to run; schism list workloads shows all
 
 faults: [partition, kill, pause]
-schedule: overlapping    # overlapping, one-at-a-time, mix, search, crashes; or { sequence: [...] }, { script: [...] }, { quiet: {...} }
+schedule: overlapping    # overlapping, one-at-a-time, mix, search, crashes, story; or { sequence: [...] }, { script: [...] }, { quiet: {...} }
 
 run:
   time: 60s

@@ -32,7 +32,7 @@ mod values;
 
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
-use nemesis::{Faults, Kind, Time};
+use nemesis::{Faults, Time};
 use serde::{Deserialize, Serialize};
 use serde_yaml::Mapping;
 use subject::exit::Failure;
@@ -45,7 +45,7 @@ pub(crate) use self::{
     layers::{DEFAULTS, Layers, Origin},
     overlays::RecordedLayers,
     paths::read_adapter,
-    schedule::{CRASHES, Crashes, Schedule},
+    schedule::{CRASHES, Crashes, STORY, SWEEP, Schedule, Sweep},
     sources::{EntryOf, Sources},
     suited::FOR_CRASHES,
     supervised::SupervisedConfig,
@@ -377,6 +377,9 @@ impl Config {
         }
         // A script adds the faults that it names.
         config.schedule.live.settle(&mut config.faults);
+        if let Some(story) = &config.schedule.story {
+            story.settle(&mut config.faults);
+        }
         match forbidden.filter(|_| !config.faults.0.is_empty()) {
             Some(why) => {
                 let key = match layers.origin("faults") {
@@ -475,30 +478,10 @@ impl Config {
                 return bad(path, "must be at least 1".to_owned());
             }
         }
-        if self.schedule.crashes.is_some() {
-            let kinds = self.faults.kinds();
-            if kinds.is_empty()
-                || kinds
-                    .iter()
-                    .any(|kind| !matches!(kind, Kind::Kill | Kind::LoseUnsynced))
-            {
-                return bad("faults", "the schedule `crashes` takes kill, lose-unsynced or both, and does all chores by itself".to_owned());
-            }
-            if !matches!(self.cluster.lab, Some(LabChoice::Nodes(_)))
-                || self.cluster.supervised.is_some()
-            {
-                return bad(
-                    "schedule",
-                    "`crashes` needs a lab of its own, whose nodes share one clock; add --lab 1"
-                        .to_owned(),
-                );
-            }
-            if self.run.filesystem != nemesis::Filesystem::Simulated {
-                return bad(
-                    "run.filesystem",
-                    "the schedule `crashes` builds its states with the simulated disk".to_owned(),
-                );
-            }
+        if let Some((path, why)) = self.misfit() {
+            return bad(path, why);
+        }
+        if self.schedule.crashes.is_some() || self.schedule.story.is_some() {
             return Ok(());
         }
         for track in &self.faults.0 {

@@ -2,7 +2,7 @@
 
 use serde_yaml::{Mapping, Value};
 
-use super::{CRASHES, Layers, target::target_of};
+use super::{CRASHES, Layers, STORY, SWEEP, target::target_of};
 
 /// The default faults for Kubernetes pods. Most pods cannot be paused.
 const FOR_PODS: &str = "partition,kill";
@@ -11,6 +11,18 @@ pub(crate) const FOR_CRASHES: [(&str, &str); 3] = [
     ("faults", "kill,lose-unsynced"),
     ("run.rate", "50/s"),
     ("run.concurrency", "2n"),
+];
+/// The defaults for a story. It makes its own reads, and one call at a time.
+const FOR_STORIES: [(&str, &str); 3] = [
+    ("faults", "terminate,kill"),
+    ("run.concurrency", "1n"),
+    ("run.op_timeout", "2s"),
+];
+/// The defaults for a sweep, whose time is that of one turn.
+const FOR_SWEEPS: [(&str, &str); 3] = [
+    ("faults", "none"),
+    ("run.time", "4s"),
+    ("run.rate", "unlimited"),
 ];
 
 impl Layers {
@@ -22,12 +34,16 @@ impl Layers {
             self.replace_default("faults", FOR_PODS);
         }
         let of_target = target_of(&self.tree).map_or(&[][..], |target| target.run_defaults());
-        let crashes =
-            self.tree["schedule"] == CRASHES || self.tree["schedule"].get(CRASHES).is_some();
-        for &(path, value) in of_target
-            .iter()
-            .chain(FOR_CRASHES.iter().filter(|_| crashes))
-        {
+        let schedule = &self.tree["schedule"];
+        let all = [
+            (CRASHES, &FOR_CRASHES),
+            (STORY, &FOR_STORIES),
+            (SWEEP, &FOR_SWEEPS),
+        ];
+        let own = all
+            .into_iter()
+            .find(|(word, _)| schedule == word || schedule.get(word).is_some());
+        for &(path, value) in of_target.iter().chain(own.into_iter().flat_map(|it| it.1)) {
             self.replace_default(path, value);
         }
     }

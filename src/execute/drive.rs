@@ -17,7 +17,7 @@ use history::{
     fault::{FaultEvent, FaultId, FaultStep},
 };
 use kit::{Lacks, Service};
-use nemesis::{Arrangement, Capabilities, DeadMan, Injector, Ledger, Schedule, Sight};
+use nemesis::{Arrangement, Capabilities, DeadMan, Faults, Injector, Ledger, Schedule, Sight};
 use reports::{Phases, Report, RunMeta, Window};
 use runner::{
     Counters, CutOff, Driver, Limits, PhaseSummary, RunClock, StopToken, blocking,
@@ -39,6 +39,7 @@ use super::{
     judge::judge,
     nemesis::{FaultTarget, Searcher},
     silence::{self, FirstFault},
+    story::Narrator,
     watch::Watch,
 };
 use crate::{
@@ -207,8 +208,14 @@ pub(super) fn watch(
         recovers_within: history::Nanos(settle(config, service).as_nanos() as u64),
         watched: watch.system.processes().is_some(),
         nodes: cluster.nodes().len(),
+        goes_on: goes_on(config),
     }));
     watch
+}
+
+/// Returns whether the faults go on after a crash.
+fn goes_on(config: &Config) -> bool {
+    matches!(&config.schedule.arrangement, Arrangement::Search(search) if search.goes_on)
 }
 
 /// Reads what a run has recorded besides its calls.
@@ -311,7 +318,9 @@ async fn drive(
         Arrangement::Search(search) => Some(search.clone()),
         _ => None,
     };
-    let fail_fast = (config.run.fail_fast || search.is_some()).then(|| enough.clone());
+    let story = config.schedule.story.as_ref();
+    let ends_at_a_crash = config.run.fail_fast || search.is_some() || story.is_some();
+    let fail_fast = (ends_at_a_crash && !goes_on(&config)).then(|| enough.clone());
     let injector = injector.watching(watch.listener(fail_fast));
     let injector = Arc::new(blocking(move || injector.seeing(sight, logs::is_log)).await?);
     injector
@@ -325,7 +334,9 @@ async fn drive(
     }
     let until = history::Nanos(time.as_nanos() as u64);
     let faults_seed = seed.derive("faults").0;
-    let schedule = Schedule::arranged(&config.schedule, &config.faults, until, faults_seed)
+    // A story gives its own orders.
+    let scheduled = story.map_or_else(|| config.faults.clone(), |_| Faults::default());
+    let schedule = Schedule::arranged(&config.schedule, &scheduled, until, faults_seed)
         .map_err(|e| Failure::usage(e.to_string()))?
         .taking_turns();
     let schedule = match super::nemesis::may_all_fail(&config, nodes.len()) {
@@ -374,6 +385,7 @@ async fn drive(
         watch: watch.clone(),
         time,
         settle,
+        hush: clients.hush(),
         calm: calm.clone(),
         enough: enough.clone(),
     });
@@ -396,11 +408,28 @@ async fn drive(
         enough.clone(),
         Arc::clone(ui),
     ));
-    let worked = bug_report::caught_async(clients.work(&enough, time + limits.op_deadline + SLACK));
-    let worked = watch
-        .during(&injector, worked)
-        .await
-        .and_then(|worked| Ok(worked?));
+    let work = async {
+        let Some(story) = story else {
+            return Ok(window(
+                &clients
+                    .work(&enough, time + limits.op_deadline + SLACK)
+                    .await?,
+            ));
+        };
+        let narrator = Narrator {
+            story,
+            faults: &config.faults,
+            seed: faults_seed,
+            injector: &injector,
+            watch: &watch,
+            time,
+            settle,
+            enough: &enough,
+        };
+        narrator.tell(&mut *clients).await
+    };
+    let worked = watch.during(&injector, bug_report::caught_async(work));
+    let worked: Result<Window, Failure> = worked.await.flatten();
     if worked.is_err() {
         calm.stop();
     }
@@ -440,7 +469,7 @@ async fn drive(
     let healed = clock.now();
 
     let mut phases = Phases {
-        workload: worked.as_ref().ok().map(window),
+        workload: worked.as_ref().ok().copied(),
         heal: Some(Window {
             from: healing,
             until: healed,

@@ -346,7 +346,7 @@ pub(super) fn complaint(illness: &Illness) -> Option<(String, String)> {
 }
 
 /// Describes a node that has given this answer.
-fn seen(watch: &Watch, node: &str, answer: &str) -> Unwell {
+pub(super) fn seen(watch: &Watch, node: &str, answer: &str) -> Unwell {
     Unwell {
         answer: files::secrets::quoted(answer).into_owned(),
         said: watch.last_words(node),

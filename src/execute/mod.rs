@@ -29,7 +29,9 @@ mod seal;
 mod silence;
 mod spare;
 mod start;
+mod story;
 pub(crate) mod survey;
+mod sweep;
 mod watch;
 
 use std::{
@@ -202,7 +204,7 @@ fn deploy(
     // Set the seed before the nodes are created, because a simulated network already needs it.
     config.run.seed = SeedChoice::Fixed(seed);
     let crashes = config.schedule.crashes.is_some();
-    if crashes {
+    if crashes || config.schedule.sweep.is_some() {
         // The data of one lab must work in another, also in a later run. Nobody but this run reaches its labs.
         control::pin_tokens(seed.derive("tokens").0.into());
     }
@@ -253,7 +255,9 @@ fn deploy(
         }
     };
     keep(&dir, adapter_copy::Size::Small);
-    let deadman = match ours && entry.needs_cluster() && !crashes {
+    // The nodes of a run's own lab end with the run, and their faults with them.
+    let is_disposable = matches!(config.cluster.lab, Some(config::LabChoice::Nodes(_)));
+    let deadman = match ours && entry.needs_cluster() && !is_disposable {
         true => DeadMan::new(cluster.clone(), &dir.id(), config.cluster.lease.0),
         false => DeadMan::none(),
     };

@@ -3,7 +3,13 @@
 //! the nemesis, for example to inject or heal a fault. The order is carried out on a thread that is allowed to block.
 //! A search has no schedule to drive: it runs on such a thread as a whole.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use control::Node;
 use history::Outcome;
@@ -15,6 +21,9 @@ use crate::{
     config::{Config, NodeSource},
     registry,
 };
+
+/// The number of episodes after which a search compares the data of the nodes.
+const COMPARES: usize = 5;
 
 /// Returns whether faults without a target may hit most or all of these nodes. A target that declares no safe setups may keep nothing
 /// on disk, or need an operator after such an outage.
@@ -54,6 +63,8 @@ pub(super) struct Searcher {
     pub(super) time: Duration,
     /// The time that the system may take to recover.
     pub(super) settle: Duration,
+    /// The switch that keeps the clients from making calls.
+    pub(super) hush: Arc<AtomicBool>,
     /// The token that ends the faults.
     pub(super) calm: StopToken,
     /// The token that ends the workload.
@@ -61,7 +72,7 @@ pub(super) struct Searcher {
 }
 
 impl Searcher {
-    /// Searches, and keeps the table of moments in the run's folder up to date. Ends the workload if the system stays unwell.
+    /// Searches, and keeps the table of moments in the run's folder up to date. Ends the workload with the search.
     pub(super) fn run(self) -> Result<(), String> {
         let Watch { dir, clock, ui, .. } = &self.watch;
         let began = clock.now();
@@ -74,18 +85,26 @@ impl Searcher {
         let mut keep = |coverage: &Coverage| {
             written = dir.write_json(Coverage::FILE, coverage);
             last.clone_from(coverage);
+            if coverage.episodes.len() % COMPARES == COMPARES - 1 && !is_over() {
+                self.hush.store(true, Ordering::Relaxed);
+                if self.watch.differs(&self.enough) {
+                    ui.note("the nodes hold different data, so the search ends here");
+                    self.enough.stop();
+                }
+                self.hush.store(false, Ordering::Relaxed);
+            }
         };
         let stage = Stage::new(&self.injector, self.settle, &is_over);
         if stage.search(&self.options, &self.faults, self.seed, &mut keep)? == Ending::Unwell {
             ui.note("the system has not recovered from the last faults, so the search ends here");
-            self.enough.stop();
         }
-        let moments = || last.moments.values();
+        self.enough.stop();
+        let seen = last.moments.iter().filter(|(_, moment)| moment.seen > 0);
+        let struck = seen.map(|(name, moment)| (name.as_str(), moment.tries().struck > 0));
         ui.note(&format!(
-            "search: {} episodes; {} moments seen, {} struck; {} lists them",
+            "search: {} episodes; {}; {} lists them",
             last.episodes.len(),
-            moments().filter(|moment| moment.seen > 0).count(),
-            moments().filter(|moment| moment.tries().struck > 0).count(),
+            reports::hunt::Moments::of(struck).words(),
             Coverage::FILE,
         ));
         written.map_err(|e| e.to_string())

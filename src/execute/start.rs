@@ -199,7 +199,10 @@ fn start(
     }
     ready.meta.target_version = system.version(cluster).ok();
     ready.dir.write_json(META, &ready.meta)?;
-    drive::run(ready, sight, ui)
+    match &ready.config.schedule.sweep {
+        Some(sweep) => super::sweep::run(&ready, sweep, ui),
+        None => drive::run(ready, sight, ui),
+    }
 }
 
 /// Waits until the system is healthy, or until the user stops the run. In the second case, the thread that waits for the system

@@ -28,6 +28,8 @@ const LOOKS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs
 const LAST_BYTES: u64 = 1 << 20;
 /// The time between two requests for digests.
 const AGAIN: Duration = Duration::from_millis(250);
+/// How long the nodes get to reach the same position in the midst of a run.
+const GLANCE: Duration = Duration::from_millis(600);
 /// How often in a row digests must differ to count as different, or cover only some nodes to count as complete.
 const ROUNDS: u32 = 3;
 
@@ -182,13 +184,28 @@ impl Watch {
         done
     }
 
-    /// Asks the nodes for digests until they are at the same position or `within` has passed, and records the last answer. A
-    /// difference counts only if it stays. A node that lags gets as long as one that does not serve, if it is to `blame`.
+    /// Records the digests of the nodes, once they are at the same position or `within` has passed.
     pub(super) fn compare(&self, within: Duration, blame: bool, stop: &StopToken) {
+        if let Some(digests) = self.digests(within, blame, stop) {
+            self.record(&Entry::Digests(digests));
+        }
+    }
+
+    /// Returns whether nodes at the same position have different data, and records that. A later fault might repair it. No client
+    /// may write meanwhile.
+    pub(super) fn differs(&self, stop: &StopToken) -> bool {
+        let digests = self.digests(GLANCE, false, stop);
+        let differing = digests.filter(|it| !health::differing(&it.digests).is_empty());
+        differing
+            .map(|it| self.record(&Entry::Digests(it)))
+            .is_some()
+    }
+
+    /// Asks the nodes for digests until they are at the same position or `within` has passed, and returns the last answer. A
+    /// difference counts only if it stays. A node that lags gets as long as one that does not serve, if it is to `blame`.
+    fn digests(&self, within: Duration, blame: bool, stop: &StopToken) -> Option<Digests> {
         let nodes = self.cluster.nodes();
-        let Some(replicas) = self.system.replicas().filter(|_| nodes.len() > 1) else {
-            return;
-        };
+        let replicas = self.system.replicas().filter(|_| nodes.len() > 1)?;
         let began = Instant::now();
         let (mut differed, mut rounds) = (None, 0);
         // For each node that lags, its positions, and the time since which it has been there.
@@ -201,7 +218,7 @@ impl Watch {
         let due = Vec::from_iter(nodes.iter().filter(is_due).map(|node| &node.name));
         let (digests, error) = loop {
             if stop.is_stopped() {
-                return;
+                return None;
             }
             let (digests, error) = match replicas.digests(&self.cluster) {
                 Ok(digests) => (digests, None),
@@ -247,12 +264,12 @@ impl Watch {
         let at = self.clock.now();
         lagging.retain(|_, (_, since)| since.elapsed() >= within);
         let waits = waits.filter(|_| !lagging.is_empty());
-        self.record(&Entry::Digests(Digests {
+        Some(Digests {
             at,
             digests,
             error,
             stuck: lagging.into_keys().collect(),
             overload: waits.and_then(|waits| waits.overload(self)),
-        }));
+        })
     }
 }

@@ -1,4 +1,5 @@
-//! Carries out a hunt. Each job is a thread that runs one cluster after the other, and examines the bugs that it finds.
+//! Carries out a hunt. Each job is a thread that runs one cluster after the other, and confirms the bugs that it finds. When
+//! the search has ended, the jobs shrink them.
 
 use std::{
     path::PathBuf,
@@ -15,11 +16,16 @@ use reports::{
 };
 use runner::store::{Store, run_suffix, suite_id};
 use serde_json::json;
-use subject::exit::{Exit, Failure};
+use subject::{
+    exit::{Exit, Failure},
+    headroom,
+};
 
 use super::{
-    examine, leads,
+    examine::{self, Task},
+    leads,
     record::{self, Record},
+    room::{JOBS, Room},
     screen::{self, Screen},
     swarm::{Plan, Situation, Swarm, Turn},
     tally::Tally,
@@ -30,7 +36,7 @@ use crate::{
     config::Layers,
     execute::{random, seed_text},
     output::terminal::Terminal,
-    process::signals::Signals,
+    process::{idle::Idle, signals::Signals},
     publish::{baseline, index},
     registry,
     repeat::{
@@ -50,6 +56,10 @@ const SHORTEST: Duration = Duration::from_secs(3);
 const GRACE: Duration = Duration::from_secs(60);
 /// Crash states get one part in so many of the time, as long as some are not exhausted.
 const CRASHING: u32 = 3;
+/// Confirming bugs gets one part in so many of the budget while the search lasts. Shrinking them gets as much after it.
+const EXAMINING: u32 = 10;
+/// The time over which idle processors are counted.
+const LOOK: Duration = Duration::from_secs(1);
 /// How often the live line is drawn.
 const BEAT: Duration = Duration::from_millis(200);
 
@@ -61,8 +71,8 @@ pub(crate) struct Terms<'a> {
     pub(crate) layers: Layers,
     /// The time limit.
     pub(crate) budget: Duration,
-    /// The number of clusters at a time.
-    pub(crate) jobs: u32,
+    /// The number of clusters at a time, unless it is what the processors allow.
+    pub(crate) jobs: Option<u32>,
     /// The seed of all choices.
     pub(crate) seed: Seed,
     /// The part of a larger hunt.
@@ -88,8 +98,13 @@ struct State {
     tally: Tally,
     /// What each job is doing.
     doing: Vec<String>,
-    /// The time that was spent on examining bugs, or is set aside for it.
+    room: Room,
+    /// The time that was spent on confirming bugs, or is set aside for it.
     examining: Duration,
+    /// The bugs that are shrunk when the search has ended.
+    waiting: Vec<Task>,
+    /// The time of the hunt at which that must end. It is set when the first of them is taken.
+    closing: Option<Duration>,
     /// The error that ends the hunt.
     failure: Option<Failure>,
     /// Whether a run has met a bug in schism.
@@ -106,11 +121,16 @@ pub(crate) fn drive(terms: &Terms<'_>, terminal: &Terminal) -> Result<Exit, Fail
                 if let Err(failure) = drive.work(job) {
                     drive.state().failure.get_or_insert(failure);
                 }
-                drive.doing(job, String::new());
             })
         };
-        let jobs = Vec::from_iter((0..terms.jobs as usize).map(work));
+        let count = drive.state().doing.len();
+        let (jobs, mut idle) = (Vec::from_iter((0..count).map(work)), Idle::now());
         while !jobs.iter().all(|job| job.is_finished()) {
+            if let Some(idle) = idle.over(LOOK) {
+                let room = &mut drive.state().room;
+                room.idle = idle;
+                room.memory = room.memory.map(|it| it.0).zip(headroom::left());
+            }
             drive.screen.progress(|| drive.progress());
             std::thread::sleep(BEAT);
         }
@@ -131,10 +151,13 @@ impl<'a> Drive<'a> {
         let mut swarm = Swarm::new(terms.layers.clone(), searches)?;
         let case = launch::case(&swarm.to_survey()?, FOLDER, terms.seed)?;
         let disposable = case.has_own_cluster();
-        if terms.jobs > 1 && !disposable {
+        let processors = std::thread::available_parallelism().map_or(1, usize::from) as u32;
+        let jobs = terms
+            .jobs
+            .unwrap_or(if disposable { JOBS * processors } else { 1 });
+        if jobs > 1 && !disposable {
             return Err(Failure::usage(format!(
-                "--jobs {}: the runs would share their nodes; use embedded, or --lab N",
-                terms.jobs
+                "--jobs {jobs}: the runs would share their nodes; use embedded, or --lab N"
             )));
         }
         let signals = Signals::watch()?;
@@ -169,8 +192,14 @@ impl<'a> Drive<'a> {
         ));
         let state = State {
             tally: Tally::new(record, seed, &earlier, known),
-            doing: vec![String::new(); terms.jobs as usize],
+            doing: vec![String::new(); jobs as usize],
+            room: Room {
+                memory: headroom::left().map(|left| (left, left)),
+                ..Room::default()
+            },
             examining: Duration::ZERO,
+            waiting: Vec::new(),
+            closing: None,
             failure: None,
             own_bug: false,
         };
@@ -189,32 +218,74 @@ impl<'a> Drive<'a> {
     }
 
     fn work(&self, job: usize) -> Result<(), Failure> {
-        while let Some(plan) = self.next()? {
-            self.doing(job, plan.what.clone());
-            let began = self.began.elapsed().as_secs_f64();
-            let outcome = self.run(job, &plan.layers, plan.seed, &|| {
-                self.is_over(&self.state())
-            })?;
-            // What the run has found counts, even if the hunt cannot go on.
-            let healed = self.healed(&outcome);
-            let others = outcome.others(&self.store)?;
-            if plan.crashes.is_some() {
-                let crashing = &mut self.state().tally.crashing;
-                *crashing =
-                    (*crashing + outcome.took).saturating_sub(plan.layers.config()?.run.time.0);
+        loop {
+            self.await_room();
+            let has_worked = self.next().and_then(|plan| match plan {
+                Some(plan) => self.search(job, &plan).map(|()| true),
+                None => self.shrink(job),
+            });
+            self.doing(job, String::new());
+            self.state().room.jobs -= 1;
+            if !has_worked? {
+                return Ok(());
             }
-            let (mut open, ended) = (Vec::new(), began + outcome.took.as_secs_f64());
-            for (outcome, began) in [(&outcome, began)]
-                .into_iter()
-                .chain(others.iter().map(|it| (it, ended)))
-            {
-                let counted = self.count(&plan, began, outcome, healed.is_ok());
-                open.push(counted.map(|bugs| (outcome, bugs)));
+        }
+    }
+
+    /// Waits until the machine has room for one more job, and counts it.
+    fn await_room(&self) {
+        loop {
+            let (now, mut state) = (self.began.elapsed(), self.state());
+            if self.terms.jobs.is_some() || state.room.admits(now) {
+                (state.room.jobs, state.room.admitted) = (state.room.jobs + 1, now);
+                return;
             }
-            for (outcome, bugs) in healed.and(open.into_iter().collect::<Result<Vec<_>, _>>())? {
-                for (bug, symptom) in bugs {
-                    self.examine(job, bug, (outcome, symptom), &plan)?;
-                }
+            drop(state);
+            std::thread::sleep(BEAT / 4);
+        }
+    }
+
+    /// Runs a cluster, and confirms its bugs.
+    fn search(&self, job: usize, plan: &Plan) -> Result<(), Failure> {
+        self.doing(job, plan.what.clone());
+        let began = self.began.elapsed().as_secs_f64();
+        let is_needless = || self.is_over(&self.state());
+        let outcome = self.run(
+            job,
+            (&plan.layers, plan.seed),
+            self.terms.budget,
+            &is_needless,
+        );
+        self.state().room.yields &= plan.crashes.is_none();
+        let outcome = outcome?;
+        // What the run has found counts, even if the hunt cannot go on.
+        let healed = self.healed(&outcome);
+        let others = outcome.others(&self.store)?;
+        if plan.crashes.is_some() {
+            let crashing = &mut self.state().tally.crashing;
+            *crashing = (*crashing + outcome.took).saturating_sub(plan.layers.config()?.run.time.0);
+        }
+        let (mut open, ended) = (Vec::new(), began + outcome.took.as_secs_f64());
+        for (outcome, began) in [(&outcome, began)]
+            .into_iter()
+            .chain(others.iter().map(|it| (it, ended)))
+        {
+            let counted = self.count(plan, began, outcome, healed.is_ok());
+            open.push(counted.map(|bugs| (outcome, bugs)));
+        }
+        for (outcome, bugs) in healed.and(open.into_iter().collect::<Result<Vec<_>, _>>())? {
+            for ((bug, symptom), dir) in bugs.into_iter().zip(outcome.dir.iter().cycle()) {
+                let episode = outcome.moments.episode_before(symptom.finding.until);
+                let task = Task {
+                    bug,
+                    dir: dir.clone(),
+                    symptom: symptom.clone(),
+                    episode: episode.map(|episode| episode.from),
+                    options: plan.options.clone(),
+                    tries: self.terms.args.tries,
+                    confirmed: None,
+                };
+                self.confirm(job, task)?;
             }
         }
         Ok(())
@@ -229,11 +300,12 @@ impl<'a> Drive<'a> {
         {
             return Ok(None);
         }
-        let tally = &mut state.tally;
+        let State { tally, room, .. } = &mut *state;
         record::write(&self.memory, &json!(tally.memory).to_string())?;
         let now = Situation {
             version: tally.record.hunt.version.as_deref(),
             avoid: &tally.avoid(),
+            known: &tally.known(),
             overhead: tally.overhead,
             longest: longest.min(self.terms.budget / 4),
             turn: Turn {
@@ -242,11 +314,12 @@ impl<'a> Drive<'a> {
                 longest: longest.min(self.terms.budget / 2),
                 fail_fast: self.terms.args.run.campaign.until_fail && !tally.accepts_any(),
             },
-            crashes_are_due: tally.crashing * CRASHING <= self.began.elapsed() * self.terms.jobs,
+            crashes_are_due: tally.crashing * CRASHING <= self.began.elapsed() && !room.yields,
         };
         let plan = self.swarm.draw(&mut tally.deck, &now)?;
         if plan.crashes.is_some() {
             tally.crashing += plan.layers.config()?.run.time.0;
+            room.yields = !self.swarm.only_crashes();
         }
         Ok(Some(plan))
     }
@@ -257,17 +330,17 @@ impl<'a> Drive<'a> {
         state.failure.is_some() || found && self.terms.args.run.campaign.until_fail
     }
 
-    /// Makes a run. It is interrupted by the user, by the end of the budget, or when `needless` says so.
+    /// Makes a run. It is interrupted by the user, at the time `until` of the hunt, or when `needless` says so.
     fn run(
         &self,
         job: usize,
-        layers: &Layers,
-        seed: Seed,
+        (layers, seed): (&Layers, Seed),
+        until: Duration,
         needless: &dyn Fn() -> bool,
     ) -> Result<Outcome, Failure> {
         let interrupts = || {
-            let once = self.signals.exit().is_some() || self.left().is_zero() || needless();
-            let late = self.began.elapsed() > self.terms.budget + GRACE;
+            let once = self.signals.exit().is_some() || self.began.elapsed() >= until || needless();
+            let late = self.began.elapsed() > until + GRACE;
             u32::from(once) + u32::from(late || self.signals.heal_only().is_stopped())
         };
         let name = format!("job {}", job + 1);
@@ -353,57 +426,79 @@ impl<'a> Drive<'a> {
         written.map(|()| open)
     }
 
-    /// Repeats and shrinks a bug. One bug may take a fifth of the budget, and all together a third of it. If the search has ended,
-    /// they may take the rest.
+    /// Tries a bug again until it has come once more, and leaves the rest until the search has ended.
+    fn confirm(&self, job: usize, mut task: Task) -> Result<(), Failure> {
+        let (began, budget) = (Instant::now(), self.terms.budget);
+        let mut state = self.state();
+        if self.is_over(&state) && task.tries > 0 {
+            return Ok(state.waiting.push(task));
+        }
+        let share = budget * self.terms.jobs.unwrap_or(1) / EXAMINING;
+        let allowed = share.saturating_sub(state.examining).min(self.left());
+        // Other jobs may find bugs meanwhile.
+        state.examining += allowed / 2;
+        drop(state);
+        let examined = self.examine(job, &mut task, (began + allowed, true), budget);
+        let mut state = self.state();
+        state.examining = state.examining - allowed / 2 + began.elapsed();
+        if task.tries > 0 {
+            state
+                .waiting
+                .retain(|other| other.bug != task.bug || other.confirmed.is_some());
+            let is_first = state.waiting.iter().all(|other| other.bug != task.bug);
+            state.waiting.extend(is_first.then_some(task));
+        }
+        examined
+    }
+
+    /// Shrinks a bug after the search. Returns false if there is none, or no time.
+    fn shrink(&self, job: usize) -> Result<bool, Failure> {
+        let (mut state, now, budget) = (self.state(), self.began.elapsed(), self.terms.budget);
+        if state.waiting.is_empty() || state.failure.is_some() {
+            return Ok(false);
+        }
+        let until = *state
+            .closing
+            .get_or_insert(budget.max(now + budget / EXAMINING));
+        // Bugs that have not come again come first, because that decides whether they count.
+        state.waiting.sort_by_key(|task| task.confirmed.is_some());
+        let mut task = state.waiting.remove(0);
+        let allowed = until.saturating_sub(now) / (1 + state.waiting.len() as u32 / 2);
+        drop(state);
+        self.examine(job, &mut task, (Instant::now() + allowed, false), until)
+            .map(|()| true)
+    }
+
+    /// Examines a bug, and shows the result. No try goes on after the time `until` of the hunt.
     fn examine(
         &self,
         job: usize,
-        bug: usize,
-        (outcome, symptom): (&Outcome, &Symptom),
-        plan: &Plan,
+        task: &mut Task,
+        terms: (Instant, bool),
+        until: Duration,
     ) -> Result<(), Failure> {
-        let Some(dir) = &outcome.dir else {
-            return Ok(());
-        };
-        let episode = outcome.moments.episode_before(symptom.finding.until);
-        let (began, budget) = (Instant::now(), self.terms.budget);
-        let allowed = {
-            let mut state = self.state();
-            let share = (budget * self.terms.jobs / 3).saturating_sub(state.examining);
-            let allowed = match self.is_over(&state) {
-                true => self.left(),
-                false => share.min(budget / 5).min(self.left()),
-            };
-            state.examining += allowed;
-            allowed
-        };
         let made = std::cell::Cell::new(0);
         let run = |layers: &Layers, seed: Seed| -> Result<Option<Outcome>, Failure> {
-            if self.signals.exit().is_some() || self.left().is_zero() {
+            if self.signals.exit().is_some() || self.began.elapsed() >= until {
                 return Ok(None);
             }
             made.set(made.get() + 1);
-            let (title, made) = (&symptom.finding.title, made.get());
-            self.doing(job, format!("repeating and shrinking, try {made}: {title}"));
-            let outcome = self.run(job, layers, seed, &|| false)?;
+            let (title, made) = (&task.symptom.finding.title, made.get());
+            let doing = if terms.1 { "repeating" } else { "shrinking" };
+            self.doing(job, format!("{doing}, try {made}: {title}"));
+            let outcome = self.run(job, (layers, seed), until, &|| false)?;
             self.healed(&outcome).map(|()| Some(outcome))
         };
-        let task = examine::Task {
-            dir,
-            symptom,
-            episode: episode.map(|episode| episode.from),
-            options: &plan.options,
-            tries: self.terms.args.tries,
-            deadline: began + allowed,
+        let Some(examined) = examine::examine(task, terms, &run, &self.aside()).transpose() else {
+            return Ok(());
         };
-        let examined = examine::examine(&task, &run, &self.aside());
         let mut state = self.state();
-        state.examining = state.examining - allowed + began.elapsed();
         let hunt = &mut state.tally.record.hunt;
-        examined
-            .iter()
-            .for_each(|examined| examined.enter(hunt, bug));
-        let bug = &hunt.bugs[bug];
+        if let Ok(examined) = &examined {
+            examined.enter(hunt, task.bug, task.confirmed.is_some());
+            task.confirmed = examined.confirmed();
+        }
+        let bug = &hunt.bugs[task.bug];
         let failure = examined.map_or_else(Some, |examined| examined.failure);
         if let Some(failure) = &failure {
             let why = inert(&failure.message, 500);

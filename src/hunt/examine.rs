@@ -30,18 +30,20 @@ const ON_EACH: usize = 2;
 type Run<'a> = dyn Fn(&Layers, Seed) -> Result<Option<Outcome>, Failure> + 'a;
 
 /// A bug to examine.
-pub(super) struct Task<'a> {
+pub(super) struct Task {
+    /// Its position among the bugs of the hunt.
+    pub(super) bug: usize,
     /// The run that showed it.
-    pub(super) dir: &'a RunDir,
-    pub(super) symptom: &'a Symptom,
+    pub(super) dir: RunDir,
+    pub(super) symptom: Symptom,
     /// The beginning of the last episode before the bug, if the run was a search.
     pub(super) episode: Option<Nanos>,
     /// The options of the target that the hunt drew.
-    pub(super) options: &'a [String],
+    pub(super) options: Vec<String>,
     /// The number of fresh clusters for each candidate.
     pub(super) tries: u32,
-    /// The time at which shrinking ends. The tries on real filesystems may come after it.
-    pub(super) deadline: Instant,
+    /// The run in which it has come again, if it has been confirmed.
+    pub(super) confirmed: Option<RunDir>,
 }
 
 /// What is known about a bug afterwards.
@@ -57,12 +59,14 @@ pub(super) struct Examined {
     pub(super) failure: Option<Failure>,
 }
 
-/// Examines a bug until there is nothing left to take away, or no time.
+/// Examines a bug until there is nothing left to take away, or no time. The tries on real filesystems may come after the `deadline`. If
+/// that `is_brief`, it ends as soon as the bug has come again. Returns `None` if nothing is added to what was known.
 pub(super) fn examine(
-    task: &Task<'_>,
+    task: &Task,
+    (deadline, is_brief): (Instant, bool),
     run: &Run<'_>,
     terminal: &Terminal,
-) -> Result<Examined, Failure> {
+) -> Result<Option<Examined>, Failure> {
     let first = task.symptom.finding.number;
     let whole = Replay::of(&format!("{}/{first}", task.dir.id()), None, terminal)?;
     let attempt = |replay: &Replay| -> Result<Tried, Failure> {
@@ -77,12 +81,20 @@ pub(super) fn examine(
         }
         Ok(tried)
     };
-    let mut search = Search::new(terminal, &attempt, task.tries, task.deadline);
-    let failure = match (task.tries > 0).then(|| search.confirm(&whole, task.episode, task.options))
-    {
-        Some(Err(Stop::Failed(failure))) => Some(failure),
-        _ => None,
-    };
+    let mut search = Search::new(terminal, &attempt, task.tries, deadline);
+    search.is_brief = is_brief;
+    let failure =
+        match (task.tries > 0).then(|| search.confirm(&whole, task.episode, &task.options)) {
+            Some(Err(Stop::Failed(failure))) => Some(failure),
+            _ => None,
+        };
+    match (&task.confirmed, &search.best) {
+        (Some(_), None) => return failure.map_or(Ok(None), Err),
+        (Some(earlier), Some(_)) if earlier.path() != task.dir.path() => {
+            discard(earlier, terminal)?
+        }
+        _ => {}
+    }
     let missed = Rate {
         hits: 0,
         tries: search.made,
@@ -101,7 +113,8 @@ pub(super) fn examine(
         }) => (replay, rate, shown.dir, shown.findings.first().copied()),
         None => (whole, missed, task.dir.clone(), Some(first)),
     };
-    let is_simulated = replay.config()?.run.filesystem == Filesystem::Simulated && !is_state;
+    let is_simulated =
+        replay.config()?.run.filesystem == Filesystem::Simulated && !is_state && !is_brief;
     let trials =
         (rate.hits > 0 && failure.is_none() && is_simulated && replay.loses_power()).then(|| {
             let mut trials = Trials::default();
@@ -127,14 +140,14 @@ pub(super) fn examine(
     if rate.hits == 0 || moments.len() > CAUSES {
         moments.clear();
     }
-    Ok(Examined {
+    Ok(Some(Examined {
         rate,
         dir,
         recipe,
         moments,
         trials,
         failure,
-    })
+    }))
 }
 
 /// Tries a bug on a real filesystem.
@@ -160,11 +173,16 @@ fn trial(
 }
 
 impl Examined {
-    /// Writes the result into the entry of the bug at this position.
-    pub(super) fn enter(&self, hunt: &mut Hunt, bug: usize) {
+    /// Returns the run with the bug's files, if the bug has come again.
+    pub(super) fn confirmed(&self) -> Option<RunDir> {
+        (self.rate.hits > 0).then(|| self.dir.clone())
+    }
+
+    /// Writes the result into the entry of the bug at this position. It `replaces` an earlier result whose run is gone.
+    pub(super) fn enter(&self, hunt: &mut Hunt, bug: usize, replaces: bool) {
         let bug = &mut hunt.bugs[bug];
         // Another job may have confirmed the bug meanwhile.
-        if self.rate.hits < bug.hits {
+        if self.rate.hits < bug.hits && !replaces {
             return;
         }
         bug.tries = self.rate.tries + if self.rate.hits == 0 { bug.tries } else { 0 };

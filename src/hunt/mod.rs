@@ -14,6 +14,7 @@ mod drive;
 mod examine;
 mod leads;
 mod record;
+mod room;
 mod screen;
 mod setup;
 mod stress;

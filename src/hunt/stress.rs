@@ -1,6 +1,6 @@
 //! Draws the faults of a cluster: their kinds, their aim and their density, or the steps of an operator.
 
-use nemesis::Kind;
+use nemesis::{Kind, story::KINDS};
 use serde_json::{Map, Value, json};
 
 use super::deck::Deck;
@@ -32,23 +32,35 @@ pub(super) enum Manner {
     Routine,
     /// There are no faults, but many clients contend for few keys.
     Contention,
+    /// There is no steady load. A few calls and faults come one after the other, and all nodes are read after each.
+    Story,
     /// A short run is recorded, and the servers start on every state that a crash could have left of it.
     Crashes,
 }
 
 impl Manner {
-    pub(super) const ALL: [Self; 6] = [
+    pub(super) const ALL: [Self; 7] = [
         Self::Search,
         Self::Behind,
         Self::Blind,
         Self::Routine,
         Self::Contention,
+        Self::Story,
         Self::Crashes,
     ];
 
     /// Returns the name under which the deck counts the workloads of this manner. So each workload meets each manner.
     pub(super) fn workloads(self) -> String {
         format!("workload {self:?}")
+    }
+
+    /// Returns the name under which the deck counts the manners of a cluster of this size.
+    pub(super) fn setting(nodes: usize) -> &'static str {
+        if nodes == 1 {
+            "manner alone"
+        } else {
+            "manner among peers"
+        }
     }
 
     pub(super) fn searches(self) -> bool {
@@ -131,6 +143,16 @@ impl Stress<'_> {
         json!({ "repeat": true, "sequence": steps })
     }
 
+    /// Draws the kinds of fault of a story.
+    pub(super) fn story(&self, deck: &mut Deck) -> Vec<&'static str> {
+        let (ends, others): (Vec<_>, Vec<_>) = (KINDS.into_iter())
+            .filter(|kind| self.has(*kind))
+            .partition(|kind| matches!(kind, Kind::Kill | Kind::Terminate));
+        let mut kinds = deck.some(&ends);
+        kinds.extend(others.into_iter().filter(|_| deck.chance(0.6)));
+        kinds.into_iter().map(Kind::word).collect()
+    }
+
     /// Draws some of the kinds of fault, with their aim and their density.
     pub(super) fn faults(&self, deck: &mut Deck, manner: Manner) -> Value {
         let Self {
@@ -161,12 +183,15 @@ impl Stress<'_> {
         // A system that restarts slowly needs longer rests, or it would never serve.
         let every = every + restart.saturating_sub(3);
         let mut faults = Map::new();
+        // The first search has every way of striking.
+        let has_all = manner.searches() && deck.visit("searches", &nodes.min(2).to_string()) == 0;
         for (kind, share) in kinds {
             // The episodes of a search are apart, so one kind does not hide another. It needs chores for rare moments, a crash to
             // strike with, and a cut for a follower to fall behind.
             let share = match kind {
+                Kind::Maintenance | Kind::Kill | Kind::LoseUnsynced | Kind::Disk if has_all => 1.0,
                 Kind::Maintenance | Kind::Kill if manner.searches() => share.max(0.9),
-                Kind::LoseUnsynced | Kind::Disk if manner.searches() => share.max(0.6),
+                Kind::LoseUnsynced | Kind::Disk if manner.searches() => share.max(0.8),
                 Kind::Partition if manner == Manner::Behind => 1.0,
                 _ => *share,
             };
@@ -193,11 +218,11 @@ impl Stress<'_> {
                 }
                 _ => {}
             }
-            // A search has its own pace, and tries every kind of power loss. Some clusters still get long outages, which outlast
+            // A search has its own pace and its own aims, and tries every kind of power loss. Some clusters still get long outages, which outlast
             // leases and sessions.
             if let Some(options) = fault.as_object_mut().filter(|_| manner.searches()) {
                 let long = density == "long" && matches!(kind, Kind::Pause | Kind::Partition);
-                options.retain(|key, _| key == "at" || key == "chore" || key == "for" && long);
+                options.retain(|key, _| key == "chore" || key == "for" && long);
             }
             faults.insert(kind.word().to_owned(), fault);
         }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use checkers::health::{DIVERGED, NO_RECOVERY};
+use checkers::health::{CRASHED, DIVERGED, NO_RECOVERY};
 use chrono::NaiveDate;
 use nemesis::Coverage;
 use reports::{
@@ -15,12 +15,14 @@ use super::{
     deck::Deck,
     record::{Record, path_of},
     stress::Manner,
-    swarm::{CRASHES_SETUP, Plan, SETUP},
+    swarm::{CRASHES_SETUP, Known, Plan, SETUP},
 };
 use crate::repeat::outcome::{Outcome, Symptom};
 
 /// The number of rounds that a setup sits out after it has failed to start.
 const PUT_OFF: u64 = 2;
+/// The seconds of a cluster that count as one draw of its setup and its manner. So their weights are shares of the time.
+const DRAW: u64 = 10;
 /// The number of times that a bug is examined before it counts as one that does not repeat.
 const CHANCES: u64 = 2;
 /// The number of runs without a verdict, and of broken runs, that are kept.
@@ -46,6 +48,8 @@ pub(super) struct Tally {
     accepted: Vec<String>,
     /// The moments that came right before each bug, by its position.
     suspects: BTreeSet<(usize, String)>,
+    /// The workloads whose histories have shown a bug.
+    violated: BTreeSet<&'static str>,
 }
 
 /// A symptom, filed under a bug.
@@ -79,6 +83,7 @@ impl Tally {
             memory: sum.moments,
             overhead: Duration::ZERO,
             suspects: BTreeSet::new(),
+            violated: BTreeSet::new(),
             record,
             baseline,
             today,
@@ -88,6 +93,16 @@ impl Tally {
     /// Returns whether the baseline accepts any finding.
     pub(super) fn accepts_any(&self) -> bool {
         !self.baseline.findings.is_empty()
+    }
+
+    /// Returns the symptoms that may be of a known bug, and so must not end a cluster.
+    pub(super) fn known(&self) -> Known {
+        let mut bugs = self.record.hunt.bugs.iter();
+        Known {
+            is_any: self.accepts_any(),
+            crashes: bugs.any(|bug| bug.code == CRASHED),
+            workloads: self.violated.clone(),
+        }
     }
 
     /// Returns the moments at which a fault would only show a bug again. A bug of an earlier hunt is looked for again until the
@@ -120,6 +135,12 @@ impl Tally {
         self.record.moments.merge(&outcome.moments);
         if let Some((covered, crashes)) = hunt.covered.as_mut().zip(outcome.crashes.as_ref()) {
             covered.states += crashes.tried - crashes.undecided;
+        }
+        if plan.crashes.is_none() {
+            let more = ((outcome.took.as_secs() + DRAW / 2) / DRAW).saturating_sub(1);
+            self.deck.put_off(SETUP, &plan.setup, more);
+            let (setting, manner) = plan.manner();
+            self.deck.put_off(setting, &manner, more);
         }
         // A failing run may have waited long for a node.
         let is_usual =
@@ -257,6 +278,8 @@ impl Tally {
                 bug.also.push(id.clone());
             }
         }
+        self.violated
+            .extend(symptom.is_in_history().then_some(plan.workload));
         let is_open = matches!(bug.standing, Standing::New | Standing::Doubtful);
         if symptom.is_in_history() && (bug.seen > 1 || !is_open) {
             put_off(&mut self.deck, plan.workload);

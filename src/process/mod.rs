@@ -2,5 +2,6 @@
 
 pub(crate) mod bug_report;
 pub(crate) mod current_exe;
+pub(crate) mod idle;
 pub(crate) mod owner;
 pub(crate) mod signals;

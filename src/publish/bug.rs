@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, path::PathBuf};
 
 use checkers::health::{CRASHED, NO_RECOVERY, NO_RESTART};
 use history::{Nanos, fault::FaultStep};
-use nemesis::{Arrangement, Filesystem, Kind};
+use nemesis::{Arrangement, Filesystem, Kind, story::Told};
 use reports::{
     Report,
     bug::{Facts, Said},
@@ -117,6 +117,11 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
     facts.faults = Kind::ALL.iter().map(words).collect();
     facts.configuration = server_settings::read(dir.path());
     facts.errors = errors(dir, report);
+    let story: Vec<Told> = lines(&dir.path().join(Told::FILE)).unwrap_or_default();
+    facts.story = story
+        .iter()
+        .map(|it| (it.at, fault_words::of_step(it), it.fault))
+        .collect();
     let events = fault_events(&dir.path().join(FAULTS)).unwrap_or_default();
     for event in &events {
         for (node, line) in event.told() {
@@ -154,7 +159,7 @@ fn recipe_of(dir: &RunDir, report: &Report, layers: &Layers, config: &Config) ->
     let faults = report.faults.iter().map(|fault| &fault.span);
     let injected = Vec::from_iter(faults.filter(|it| it.overlaps(Nanos(0), Nanos(u64::MAX))));
     let file = recipe_file(dir);
-    if config.schedule.crashes.is_some() {
+    if config.schedule.crashes.is_some() || config.schedule.story.is_some() {
         return recipe::text(
             &recipe::scripted(dir, &report.meta, layers.clone()).ok()?,
             &[],

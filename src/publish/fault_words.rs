@@ -1,7 +1,44 @@
 //! Says how to cause each kind of fault by hand, and what it assumes, for the readers of a bug report.
 
-use nemesis::{Filesystem, Kind, Time};
+use nemesis::{
+    Filesystem, Kind, Time,
+    story::{Told, Verb},
+};
 use reports::bug::FaultWords;
+
+/// The largest number of calls that a step of a story lists.
+const CALLS: usize = 8;
+
+/// Returns a step of a story as an order for someone who would do it by hand.
+pub(super) fn of_step(Told { step, calls, .. }: &Told) -> String {
+    let role = step
+        .role
+        .map(|role| format!(" (a {})", role.word()).replace("a leader", "the leader"));
+    let node = step.node.clone().unwrap_or_default() + &role.unwrap_or_default();
+    let (first, more) = calls.split_at(calls.len().min(CALLS));
+    let more = (!more.is_empty()).then(|| format!("and {} more of that kind", more.len()));
+    let calls = Vec::from_iter(first.iter().cloned().chain(more)).join("; ");
+    match &step.verb {
+        Verb::Calls(_) if calls.is_empty() => "Send no request.".to_owned(),
+        Verb::Calls(_) => format!("Send these requests, one after the other: {calls}."),
+        Verb::Write => format!(
+            "Send writes to the nodes that run and are connected, until one succeeds. The last was: {calls}."
+        ),
+        Verb::Stop => format!("Shut down the server on {node} with SIGTERM, and leave it down."),
+        Verb::Kill => format!("Kill the server on {node} with SIGKILL, and leave it down."),
+        Verb::Start => format!("Start the server on {node} again, with its data."),
+        Verb::Cut => {
+            format!("Drop all packets between {node} and the other nodes, and leave it so.")
+        }
+        Verb::Heal => format!("Let the packets of {node} through again."),
+        Verb::Chore(name) => format!("Do the chore {name} on {node}."),
+        Verb::Replace => {
+            format!("Remove {node} from the cluster, delete its data, and add it again.")
+        }
+        Verb::Lead => format!("Hand the leadership to {node}."),
+        _ => step.to_string(),
+    }
+}
 
 /// Returns the words for a kind of fault.
 pub(super) fn of(kind: Kind) -> FaultWords {

@@ -4,7 +4,10 @@
 use std::{path::Path, time::Duration};
 
 use history::Nanos;
-use nemesis::{Arrangement, Line, Time, Trigger};
+use nemesis::{
+    Arrangement, Line, Time, Trigger,
+    story::{Step, Story, Told},
+};
 use reports::{
     RunMeta,
     escape::{VALUE, inert},
@@ -13,10 +16,10 @@ use runner::store::RunDir;
 use serde_yaml::Value;
 use subject::{
     exit::Failure,
-    record::{FAULTS, LEDGER, fault_events},
+    record::{FAULTS, LEDGER, fault_events, lines},
 };
 
-use crate::config::{CRASHES, Layers, Origin};
+use crate::config::{CRASHES, Layers, Origin, STORY};
 
 /// The origin that is recorded for each value that comes from the record of the repeated run.
 const RECORD: Origin = Origin::Flag("the run's record");
@@ -24,7 +27,7 @@ const RECORD: Origin = Origin::Flag("the run's record");
 const MARGIN: Duration = Duration::from_secs(1);
 
 /// Returns the configuration of a run, with a script of the faults that it injected in place of its schedule. For a crash
-/// state, the configuration names the run's own folder instead.
+/// state, the configuration names the run's own folder instead, and for a story it lists the steps.
 pub(crate) fn scripted(
     dir: &RunDir,
     meta: &RunMeta,
@@ -40,6 +43,14 @@ pub(crate) fn scripted(
                 RECORD,
             )?;
         }
+        return Ok(layers);
+    }
+    if config.schedule.story.is_some() {
+        let told: Vec<Told> = lines(&dir.path().join(Told::FILE))?;
+        set_story(
+            &mut layers,
+            &Vec::from_iter(told.into_iter().map(|it| it.step)),
+        )?;
         return Ok(layers);
     }
     let ledger = dir.path().join(LEDGER);
@@ -78,6 +89,16 @@ pub(crate) fn set_script(layers: &mut Layers, lines: &[Line]) -> Result<(), Fail
     layers.set("schedule", schedule, RECORD)
 }
 
+/// Makes the schedule a story with these steps.
+pub(crate) fn set_story(layers: &mut Layers, steps: &[Step]) -> Result<(), Failure> {
+    let steps = Value::from_iter(steps.iter().map(Step::to_string));
+    layers.set(
+        "schedule",
+        Value::Mapping([(STORY.into(), steps)].into_iter().collect()),
+        RECORD,
+    )
+}
+
 /// Returns the time by which each fault that waits for a moment has ended, even if the moment comes late.
 pub(crate) fn awaited_until(lines: &[Line]) -> Duration {
     let ends = lines.iter().filter_map(|line| {
@@ -90,11 +111,18 @@ pub(crate) fn awaited_until(lines: &[Line]) -> Duration {
 /// Formats a configuration whose script has these lines. Its paths are relative to `file`.
 pub(crate) fn text(layers: &Layers, lines: &[Line], file: &Path) -> Result<String, Failure> {
     let changed = layers.for_file(file).changed();
-    let (mut text, crashes) = (String::new(), layers.config()?.schedule.crashes.is_some());
+    let schedule = layers.config()?.schedule;
+    let (mut text, crashes) = (String::new(), schedule.crashes.is_some());
     for (key, value) in changed.as_mapping().into_iter().flatten() {
         if crashes || key != "faults" && key != "schedule" {
             text.push_str(&format!("{}: {}\n", flow(key), flow(value)));
         }
+    }
+    if let Some(Story::Written(steps)) = &schedule.story {
+        let steps = steps
+            .iter()
+            .map(|step| format!("    - {}\n", flow(&step.to_string().into())));
+        return Ok(text + "schedule:\n  story:\n" + &String::from_iter(steps));
     }
     text.push_str(match lines.is_empty() {
         true if crashes => "",
@@ -136,7 +164,7 @@ fn flow(value: &Value) -> String {
 
 /// Returns true if a text needs no quotes.
 fn is_plain(text: &str) -> bool {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./+".contains(c);
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./+ ".contains(c);
     text.starts_with(char::is_alphanumeric)
         && text.chars().all(plain)
         && serde_yaml::from_str::<Value>(text).is_ok_and(|read| read == text)

@@ -23,6 +23,7 @@ use subject::{
     record,
     record::Record,
 };
+use workloads::{Watches, Workload as _};
 
 use super::wanted::Mark;
 use crate::{campaign::Ended, recorded::signature};
@@ -58,6 +59,7 @@ pub(crate) struct Outcome {
 }
 
 /// Findings of one run that probably have one cause.
+#[derive(Clone)]
 pub(crate) struct Symptom {
     /// The id of the first finding.
     pub(crate) id: Fingerprint,
@@ -204,7 +206,7 @@ impl Symptom {
 }
 
 /// Groups the findings of a run. One lost write shows as several anomalies, so those of the history count as one symptom. Findings
-/// about nodes are one symptom if they have the same signature.
+/// about nodes are one symptom if they have the same signature. So are those about watches, where each anomaly has causes of its own.
 pub(super) fn symptoms(
     dir: &RunDir,
     Record { faults, meta }: &Record,
@@ -236,7 +238,8 @@ pub(super) fn symptoms(
             signature,
         };
         let same = |other: &&mut Symptom| {
-            let both = other.is_in_history() && symptom.is_in_history();
+            let both =
+                other.is_in_history() && symptom.is_in_history() && meta.workload != Watches::NAME;
             other.id == symptom.id || both && other.caveat.is_some() == symptom.caveat.is_some()
         };
         match all.iter_mut().find(same) {

@@ -9,7 +9,10 @@ use std::{
 
 use files::secrets::BLOT;
 use history::Nanos;
-use nemesis::{Arrangement, Cue, Filesystem, Kind, Line, Time, Trigger};
+use nemesis::{
+    Arrangement, Cue, Filesystem, Kind, Line, Time, Trigger,
+    story::{Step, Story},
+};
 use reports::{
     VerdictFile,
     across::Ending,
@@ -194,6 +197,7 @@ impl Replay {
     pub(crate) fn script(&self) -> Result<Vec<Line>, Failure> {
         match self.config()?.schedule.live.arrangement {
             Arrangement::Script(lines) => Ok(lines),
+            _ if self.story().is_some() => Ok(Vec::new()),
             _ if self.is_of_crashes() => Err(Failure::usage(format!(
                 "{} is a single crash state, so there is nothing to shrink; `schism repro` starts the servers on it",
                 self.name
@@ -208,6 +212,19 @@ impl Replay {
     /// Sets the script of faults, and removes all other faults.
     pub(crate) fn set_script(&mut self, lines: Vec<Line>) -> Result<(), Failure> {
         recipe::set_script(&mut self.layers, &lines)
+    }
+
+    /// Returns the steps, if the run is a story that lists them.
+    pub(crate) fn story(&self) -> Option<Vec<Step>> {
+        match self.config().ok()?.schedule.story? {
+            Story::Written(steps) => Some(steps),
+            _ => None,
+        }
+    }
+
+    /// Makes the run a story with these steps.
+    pub(crate) fn set_story(&mut self, steps: &[Step]) -> Result<(), Failure> {
+        recipe::set_story(&mut self.layers, steps)
     }
 
     /// Sets a value of the configuration.
@@ -257,6 +274,14 @@ impl Replay {
         let lines = self.script()?;
         let cues = lines.iter().filter_map(|line| line.on?.cue());
         Ok(cues.map(Cue::moment).collect())
+    }
+
+    /// Says how many faults or steps the run has.
+    pub(crate) fn length(&self) -> Result<String, Failure> {
+        Ok(match self.story() {
+            Some(story) => steps(story.len()),
+            None => faults(self.script()?.len()),
+        })
     }
 
     /// Sets the duration of the run. The run stays long enough for each fault that waits for a moment.
@@ -353,6 +378,20 @@ fn unlike(mark: Option<&Mark>) -> String {
         Some(it) if it.documented == Some(true) => ", which is documented behaviour".to_owned(),
         _ => String::new(),
     }
+}
+
+/// Formats a number of faults.
+pub(super) fn faults(count: usize) -> String {
+    match count {
+        0 => "no faults".to_owned(),
+        1 => "1 fault".to_owned(),
+        n => format!("{n} faults"),
+    }
+}
+
+/// Formats a number of steps.
+pub(super) fn steps(count: usize) -> String {
+    reports::number::count(count as u64, "step", "steps")
 }
 
 /// Formats a script of faults for people, one fault per line.

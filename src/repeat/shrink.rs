@@ -11,13 +11,16 @@ use std::time::{Duration, Instant};
 
 use history::Nanos;
 use kit::Deployment;
-use nemesis::{Line, Time};
+use nemesis::{
+    Line, Time,
+    story::{Step, Told, Verb},
+};
 use runner::store::RunDir;
 use subject::exit::Failure;
 
 use super::{
     delta_debugging::smallest,
-    replay::{Replay, Tried},
+    replay::{Replay, Tried, faults, steps},
 };
 use crate::{
     config::Config,
@@ -65,6 +68,8 @@ pub(crate) struct Search<'a> {
     needed: u32,
     /// The duration of the longest try so far.
     longest: Duration,
+    /// Whether [`confirm`](Self::confirm) ends as soon as one try has shown the violation.
+    pub(crate) is_brief: bool,
     /// The number of tries so far that were judged.
     pub(crate) made: u32,
     /// The result so far.
@@ -115,6 +120,7 @@ impl<'a> Search<'a> {
             tries,
             needed: 1,
             longest: Duration::ZERO,
+            is_brief: false,
             made: 0,
             best: None,
         }
@@ -141,6 +147,13 @@ impl<'a> Search<'a> {
                 .test(whole.clone(), "the crash state", Until::Measured)
                 .map(drop);
         }
+        if whole.story().is_some() {
+            // A story is long, and its rate says little about the short one that is wanted.
+            return match self.test(whole.clone(), "the whole story", Until::Decided)? {
+                true => self.reduce(whole, Vec::new(), options),
+                false => Ok(()),
+            };
+        }
         let lines = whole.script()?;
         let last = last_episode(&lines, episode, whole.seen);
         if last != lines && self.with(whole, &last, Until::Hopeless)? {
@@ -153,9 +166,49 @@ impl<'a> Search<'a> {
     }
 
     fn reduce(&mut self, whole: &Replay, lines: Vec<Line>, options: &[String]) -> Result<(), Stop> {
+        if self.is_brief {
+            return Ok(());
+        }
         let hits = self.best.as_ref().map_or(0, |best| best.rate.hits);
         self.needed = hits.min(self.tries).div_ceil(2).max(1);
+        match whole.story() {
+            Some(story) => self.shorten(whole, story)?,
+            None => self.drop_faults(whole, lines)?,
+        }
+        self.finish(options)
+    }
 
+    /// Takes steps out of a story, and then calls out of its steps. Nearly all candidates lack something that the violation needs, and
+    /// little depends on timing, so each gets one try.
+    fn shorten(&mut self, whole: &Replay, story: Vec<Step>) -> Result<(), Stop> {
+        let usual = (self.tries, self.needed);
+        (self.tries, self.needed) = (1, 1);
+        let mut still = |part: &[Step]| {
+            let mut candidate = whole.clone();
+            candidate.set_story(part)?;
+            self.test(candidate, &steps(part.len()), Until::Decided)
+        };
+        let (mut story, mut stop) = smallest(story, &mut still);
+        for at in 0..story.len() {
+            if stop.is_none() && matches!(story[at].verb, Verb::Calls(2..)) {
+                let before = std::mem::replace(&mut story[at].verb, Verb::Calls(1));
+                match still(&story) {
+                    Ok(true) => {}
+                    missed => (story[at].verb, stop) = (before, missed.err()),
+                }
+            }
+        }
+        (self.tries, self.needed) = usual;
+        // The record has only the steps that made sense, with the nodes and roles that they really had.
+        if let Some(best) = &mut self.best {
+            let told: Vec<Told> = subject::record::lines(&best.shown.dir.path().join(Told::FILE))?;
+            best.replay
+                .set_story(&Vec::from_iter(told.into_iter().map(|it| it.step)))?;
+        }
+        stop.map_or(Ok(()), Err)
+    }
+
+    fn drop_faults(&mut self, whole: &Replay, lines: Vec<Line>) -> Result<(), Stop> {
         let then = lines_then(&lines, whole.seen);
         let lines = match then.len() < lines.len() && self.with(whole, &then, Until::Decided)? {
             true => then,
@@ -168,6 +221,11 @@ impl<'a> Search<'a> {
         if lines.len() == 1 {
             self.with(whole, &[], Until::Decided)?;
         }
+        Ok(())
+    }
+
+    /// Takes away settings, measures the rate, and takes away keys and clients.
+    fn finish(&mut self, options: &[String]) -> Result<(), Stop> {
         self.defaults(options)?;
         // The steps above take two shortcuts: they keep a candidate as soon as enough tries have shown the violation, and a try
         // may stop at the first violation. To get an exact rate and a complete record, repeat the smallest run without them.
@@ -323,6 +381,7 @@ impl<'a> Search<'a> {
         while rate.tries < self.tries {
             let (hits, misses) = (rate.hits, rate.tries - rate.hits);
             let enough = match until {
+                _ if self.is_brief => hits > 0 || misses == 2,
                 Until::Decided => hits >= self.needed || misses > self.tries - self.needed,
                 Until::Hopeless => hits == 0 && misses == 2,
                 Until::Measured => false,
@@ -437,15 +496,6 @@ fn enough(lines: &[Line]) -> Option<Time> {
     // Round up to a tenth of a second, which is precise enough.
     let tenths = (last + MARGIN).as_millis().div_ceil(100);
     Some(Time(Duration::from_millis(tenths as u64 * 100)))
-}
-
-/// Formats a number of faults.
-pub(crate) fn faults(count: usize) -> String {
-    match count {
-        0 => "no faults".to_owned(),
-        1 => "1 fault".to_owned(),
-        n => format!("{n} faults"),
-    }
 }
 
 /// Returns the workload settings that the search may lower, with their current values.

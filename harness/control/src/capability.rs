@@ -159,6 +159,10 @@ pub trait System: Send + Sync {
     fn replicas(&self) -> Option<&dyn Replicas> {
         None
     }
+    /// Removes the tables of the clients, so that a workload can be prepared anew. Returns `None` if the system cannot do that.
+    fn drop_tables(&self, _cluster: &Cluster) -> Option<Result<(), Error>> {
+        None
+    }
     /// Returns the failures of nodes that are part of the system's design, as it is configured.
     fn excuses(&self) -> Vec<Excuse> {
         Vec::new()

@@ -38,6 +38,19 @@ pub fn ask_all<T>(
     examine_all(nodes, time, ask)
 }
 
+/// Has the first node do something, and waits for it no longer than `time`. `what` names it in an error.
+pub fn ask_first(
+    nodes: &[Node],
+    (what, time): (&str, Duration),
+    ask: impl AsyncFn(&Node) -> Result<(), String>,
+) -> Result<(), control::Error> {
+    let mut answers = ask_all(&nodes[..nodes.len().min(1)], time, ask).into_iter();
+    answers.try_for_each(|(node, answer)| {
+        let (node, what) = (node.name, what.to_owned());
+        answer.map_err(|reason| control::Error::Io { node, what, reason })
+    })
+}
+
 /// Asks like [`ask_all`], with errors of another type, such as [`Complaint`](crate::Complaint).
 pub fn examine_all<T, E: From<String>>(
     nodes: &[Node],

@@ -77,7 +77,7 @@ mod set;
 mod transactions;
 mod unique_ids;
 
-pub use asking::{ask_all, block_on, examine_all, within};
+pub use asking::{ask_all, ask_first, block_on, examine_all, within};
 pub use attached::{Attached, ExternalServers};
 pub use bank::Bank;
 pub use broadcast::Broadcast;

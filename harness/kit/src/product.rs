@@ -33,6 +33,10 @@ pub trait Product: Send + Sync + 'static {
     /// it keeps the options and the number of nodes as they are. The guide to `schism hunt` describes the format.
     const SAFE: &'static str = "";
 
+    /// The options that change only what the clients do. The schedule `sweep` varies them on a server that keeps running, and needs
+    /// [`System::drop_tables`](control::System::drop_tables) for that.
+    const CLIENT_OPTIONS: &'static [&'static str] = &[];
+
     /// Returns a `Service` that can run the system on `nodes`, and that lists the workloads which the system serves. This function
     /// does nothing on the nodes yet. An error describes what is wrong with the options. Schism also calls this function with an
     /// empty `nodes`, to find out which workloads the system serves.

@@ -5,7 +5,12 @@
 //! The code below is compiled once per workload, and not again for every target, because [`Service`] hides the type of a
 //! target's clients.
 
-use std::{marker::PhantomData, path::Path, sync::Arc, time::Duration};
+use std::{
+    marker::PhantomData,
+    path::Path,
+    sync::{Arc, atomic::AtomicBool},
+    time::Duration,
+};
 
 use checkers::{online::SoFar, sieve::Sifting};
 use control::Node;
@@ -27,6 +32,7 @@ use crate::{
     long,
     long::{Sieving, Sifted},
     past::{Past, Sequel},
+    quiet::{Heard, Quiet, Wish},
     revisions::Revisions,
     settings::Settings,
     sinks::{Calls, Live, Notices},
@@ -100,6 +106,15 @@ pub trait AnyClients: Send {
         stop: &'a StopToken,
         patience: Duration,
     ) -> BoxFuture<'a, Result<PhaseSummary, RunError>>;
+    /// Makes the calls of a step of a story, on the nodes at these positions, for at most `within`.
+    fn step<'a>(
+        &'a mut self,
+        stop: &'a StopToken,
+        wish: (Wish, &[usize]),
+        within: Duration,
+    ) -> BoxFuture<'a, Result<Heard, RunError>>;
+    /// Returns a switch. While it is on, the workload begins no call.
+    fn hush(&self) -> Arc<AtomicBool>;
     /// Returns the handle that tells clients which nodes are cut off.
     fn cut_off(&self) -> CutOff;
     /// Closes the journal. Afterwards, all recorded calls are on disk.
@@ -168,6 +183,8 @@ pub trait Driven: Send + Sync {
     fn is_driven(&self) -> bool;
     /// Returns true if a long run can be checked for this level in stretches.
     fn has_sieve(&self, expect: &str) -> bool;
+    /// Returns true if reads show the state of the workload, and leave it as it is.
+    fn can_be_read(&self) -> bool;
     /// Returns true if a system serves the workload.
     fn is_served_by(&self, service: &Service) -> bool;
     /// Prepares a system for the workload. Returns the operations of the workload that the system does not support.
@@ -202,6 +219,10 @@ impl<W: Workload> Driven for Of<W> {
 
     fn has_sieve(&self, expect: &str) -> bool {
         W::sieve(expect).is_some()
+    }
+
+    fn can_be_read(&self) -> bool {
+        W::HOLDS.is_some()
     }
 
     fn is_served_by(&self, service: &Service) -> bool {
@@ -263,9 +284,11 @@ impl<W: Workload> Driven for Of<W> {
             settle: setup.settle,
         };
         let settings = setup.settings.of::<W>();
-        let load = W::load_with(&settings, &conditions, setup.reads);
-        let load = load.or_else(|| W::load(&settings, &conditions));
-        let mut load = load.ok_or_else(|| {
+        let (waits_at_the_end, reads) = (W::waits_at_the_end(&conditions), setup.reads);
+        let anew = move || {
+            W::load_with(&settings, &conditions, reads).or_else(|| W::load(&settings, &conditions))
+        };
+        let mut load = anew().ok_or_else(|| {
             Failure::usage(format!(
                 "the workload {} can only be checked, not run",
                 W::NAME
@@ -290,12 +313,16 @@ impl<W: Workload> Driven for Of<W> {
         setup.dir.write_json(FinalReads::FILE, &rules)?;
         let everywhere =
             W::HOLDS.map(|holds| Everywhere::new(setup.nodes.len(), patience, W::is_read, holds));
+        let names = setup.nodes.iter().map(|node| node.name.clone()).collect();
         driver(
             factory.clients.clone(),
-            load,
+            (
+                load,
+                Quiet::new(Box::new(anew), [W::is_read, W::changes], names),
+            ),
             everywhere,
             long::sifting::<W>(setup.expect, setup.names()),
-            W::waits_at_the_end(&conditions),
+            waits_at_the_end,
             // Background work, such as a job, may take longer than any recovery.
             if W::AT_WORK.is_some() {
                 |_| false
@@ -319,7 +346,7 @@ fn unserved<W: Workload>(service: &Service) -> Failure {
 /// Creates the driver. This function is compiled once per operation type.
 fn driver<O: Codec>(
     clients: Clients<O>,
-    load: Load<O>,
+    (load, quiet): (Load<O>, Quiet<O>),
     everywhere: Option<Everywhere<O>>,
     sifting: Option<Sifting<O>>,
     waits_at_the_end: Duration,
@@ -404,6 +431,7 @@ fn driver<O: Codec>(
             false => calls,
         }),
         writing,
+        quiet,
         going_on: (going_on, seed.derive("going on")),
         nodes: node_count,
         last: Some(load.last),
@@ -418,6 +446,7 @@ struct Typed<O: Codec> {
     driver: Driver<O, Clients<O>>,
     calls: Option<Boxed<O>>,
     writing: Writing<O>,
+    quiet: Quiet<O>,
     /// The rate of the calls after the faults, and the seed of their pauses.
     going_on: (f64, Seed),
     nodes: usize,
@@ -479,6 +508,25 @@ impl<O: Codec> AnyClients for Typed<O> {
             None => last,
         };
         Box::pin(self.driver.run(last, stop, FINAL_PHASE))
+    }
+
+    fn step<'a>(
+        &'a mut self,
+        stop: &'a StopToken,
+        (wish, on): (Wish, &[usize]),
+        within: Duration,
+    ) -> BoxFuture<'a, Result<Heard, RunError>> {
+        let calls = self
+            .quiet
+            .calls(wish, self.writing.calls().boxed(), on, within);
+        Box::pin(async move {
+            self.driver.run(calls, stop, FINAL_PHASE).await?;
+            Ok(self.quiet.heard())
+        })
+    }
+
+    fn hush(&self) -> Arc<AtomicBool> {
+        self.writing.hush()
     }
 
     fn cut_off(&self) -> CutOff {

@@ -21,6 +21,7 @@ mod models;
 mod own;
 pub mod passwords;
 pub mod past;
+pub mod quiet;
 pub mod record;
 pub mod revisions;
 pub mod settings;

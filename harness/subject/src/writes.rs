@@ -1,13 +1,18 @@
 //! Lets a workload go on after the faults until a write succeeds. Those calls are part of the history, so the final reads must show
 //! the write on every node.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{
+    Arc, Mutex, MutexGuard, PoisonError,
+    atomic::{AtomicBool, Ordering},
+};
 
 use generator::{Boxed, Context, Generator, Next};
 use history::{Event, Moment, Nanos, Operation, Outcome};
 
 /// The number of calls that must have failed on a node before it counts as silent.
 const SILENT: u32 = 3;
+/// The nanoseconds after which hushed calls look whether they may go on.
+const HUSHED: u64 = 10_000_000;
 
 /// What a node has done with the calls that had to get a write.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -31,6 +36,7 @@ struct State<O: Operation> {
     tallies: Vec<Tally>,
     /// The time since which they count.
     since: Option<Nanos>,
+    is_hushed: Arc<AtomicBool>,
 }
 
 /// The calls of a workload. Its copies share them, so that a later phase can continue where the workload has ended.
@@ -49,6 +55,7 @@ impl<O: Operation> Writing<O> {
             wrote: None,
             tallies: Vec::new(),
             since: None,
+            is_hushed: Arc::default(),
         };
         let (state, goal) = (Arc::new(Mutex::new(state)), None);
         Self { state, goal }
@@ -88,6 +95,11 @@ impl<O: Operation> Writing<O> {
         self.lock().wrote
     }
 
+    /// Returns a switch. While it is on, no call begins.
+    pub(crate) fn hush(&self) -> Arc<AtomicBool> {
+        Arc::clone(&self.lock().is_hushed)
+    }
+
     pub(crate) fn tallies(&self) -> Vec<Tally> {
         self.lock().tallies.clone()
     }
@@ -100,6 +112,9 @@ impl<O: Operation> Generator<O> for Writing<O> {
         match self.goal {
             Some((_, true)) if state.tallies.iter().all(is_heard) => Next::Done,
             Some((since, false)) if state.wrote >= Some(since) => Next::Done,
+            _ if state.is_hushed.load(Ordering::Relaxed) => {
+                Next::NotBefore(Nanos(cx.now.0 + HUSHED))
+            }
             _ => state.calls.next(cx),
         }
     }

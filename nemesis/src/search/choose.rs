@@ -1,7 +1,7 @@
 //! Decides what each episode of a search does, and learns from what it showed. The decisions depend only on the seed and on the
 //! results of the earlier episodes.
 //!
-//! A search first watches the system idle, at each chore, and during a restart, unless its memory has done so. After that, most episodes take the pair of moment
+//! A search first watches the system idle, and sets traps from then on. In between, it watches each chore that its memory lacks. Most episodes take the pair of moment
 //! and way that was tried least (Wu et al., "Efficient Exposure of Partial Failure Bugs", NSDI 2024), together with the cause that
 //! has most often brought that moment about. If a strike leads to a moment that was never seen, it is repeated with a second
 //! strike there (Gao et al., "Coverage Guided Fault Injection for Cloud Systems", ICSE 2023).
@@ -108,8 +108,10 @@ pub(super) struct Chooser {
     pub(super) run: Coverage,
     /// The counts of this run and of the memory.
     all: Coverage,
-    /// The causes that are still to be watched before the first strike.
-    tour: VecDeque<String>,
+    /// The chores that are still to be watched.
+    unwatched: VecDeque<String>,
+    /// The number of strikes that were crashes.
+    crashes: u64,
     /// Episodes that showed a new moment, each with that moment.
     queue: VecDeque<(Plot, Cue)>,
     /// By how much the misses outnumber the strikes at moments that were hardly ever seen. It is high if the system's file names
@@ -140,14 +142,13 @@ impl Chooser {
         let chores = causes
             .iter()
             .filter(|cause| cause.fault.kind() == Kind::Maintenance);
-        let first = chores.chain(causes.iter().find(|cause| cause.crashes()));
-        let first = first.filter(|cause| !memory.causes.contains_key(&cause.name));
-        let tour = std::iter::once(IDLE.to_owned()).chain(first.map(|cause| cause.name.clone()));
-        let tour = tour.collect();
+        let unwatched = chores.filter(|cause| !memory.causes.contains_key(&cause.name));
+        let unwatched = unwatched.map(|cause| cause.name.clone()).collect();
         Self {
             options: options.clone(),
             ways: means::ways(faults),
-            tour,
+            unwatched,
+            crashes: 0,
             causes,
             ground,
             run: Coverage::default(),
@@ -164,20 +165,46 @@ impl Chooser {
             opening,
             strikes: Vec::new(),
         };
-        if let Some(cause) = self.tour.pop_front() {
+        let episodes = self.run.episodes.len();
+        let watched = match episodes {
+            0 => Some(IDLE.to_owned()),
+            _ => self.unwatched.pop_front_if(|_| episodes.is_multiple_of(2)),
+        };
+        if let Some(cause) = watched {
             return blind(self.opening(&cause));
         }
         if self.cutter().is_some() && self.rng.random_bool(self.options.lag) {
             // The first time, the follower catches up undisturbed.
             let is_known = self.run.causes.contains_key(LAG);
-            let aimed = is_known.then(|| self.least_tried(Some(LAG))).flatten();
+            let aimed = is_known
+                .then(|| self.least_tried(Some(LAG), false))
+                .flatten();
             return aimed.unwrap_or_else(|| blind(self.opening(LAG)));
         }
-        let aimed = match self.rng.random_bool(self.options.blind) {
+        let aimed = match self.rng.random_bool(self.options.blind)
+            && (episodes > 1 || self.options.blind == 1.0)
+        {
             true => None,
-            false => self.second().or_else(|| self.least_tried(None)),
+            false => self.second().or_else(|| self.chained()),
         };
         aimed.unwrap_or_else(|| blind(self.blind()))
+    }
+
+    /// Returns the number of strikes at moments so far.
+    pub(super) fn strikes(&self) -> u64 {
+        let episodes = self.run.episodes.iter();
+        episodes.map(|episode| episode.moments.len() as u64).sum()
+    }
+
+    /// Returns the episode that was tried least. A moment of a start needs a crash before it, which then strikes at a moment, too.
+    fn chained(&mut self) -> Option<Plot> {
+        let mut plot = self.least_tried(None, false)?;
+        let is_start = plot.strikes[0].cue.phase == Some(Phase::Starting);
+        if let Some(mut first) = is_start.then(|| self.least_tried(None, true)).flatten() {
+            first.strikes.append(&mut plot.strikes);
+            return Some(first);
+        }
+        Some(plot)
     }
 
     /// Counts what an episode showed, and queues the second strikes that it suggests.
@@ -270,7 +297,9 @@ impl Chooser {
         let (mut rng, costs) = (self.fork(), Costs::of(&self.all, self.ground.nodes));
         let queued = self.queue.iter().enumerate();
         let (at, (_, way)) = queued
-            .filter_map(|(at, (_, cue))| Some((at, self.cheapest_way(cue, &costs, &mut rng)?)))
+            .filter_map(|(at, (_, cue))| {
+                Some((at, self.cheapest_way(cue, false, &costs, &mut rng)?))
+            })
             .min_by(|a, b| a.1.0.total_cmp(&b.1.0))?;
         let way = way.clone();
         let (mut plot, cue) = self.queue.remove(at)?;
@@ -280,17 +309,19 @@ impl Chooser {
     }
 
     /// Returns an episode that strikes at the pair of moment and way that was tried least. With `only`, the moment has that cause.
-    fn least_tried(&mut self, only: Option<&str>) -> Option<Plot> {
+    /// With `crashes`, the way is a crash, and the moment is not one of a start.
+    fn least_tried(&mut self, only: Option<&str>, crashes: bool) -> Option<Plot> {
         let (mut rng, costs) = (self.fork(), Costs::of(&self.all, self.ground.nodes));
         let cues = self.all.moments.keys().filter_map(|moment| Cue::of(moment));
         let at_logs = rng.random_bool(AT_LOGS);
-        let pairs = cues.filter(|cue| self.may_strike(cue)).filter_map(|cue| {
-            let (cost, way) = self.cheapest_way(&cue, &costs, &mut rng)?;
+        let cues = cues.filter(|cue| self.may_strike(cue) && !(crashes && cue.phase.is_some()));
+        let pairs = cues.filter_map(|cue| {
+            let (cost, way) = self.cheapest_way(&cue, crashes, &costs, &mut rng)?;
             let (cause, share) = self.likeliest_cause(&cue, &mut rng)?;
             let here = self.run.moments.get(&cue.moment());
             // Other clusters had other settings and workloads, so their moments may not come here.
             let doubt = match here.is_some_and(|here| here.seen > 0) {
-                true => 2.0 * (1.0 - share),
+                true => 4.0 * (1.0 - share),
                 false if self.run.causes.contains_key(cause) => 8.0,
                 false => 8.0 * (1.0 - share),
             };
@@ -318,14 +349,21 @@ impl Chooser {
         })
     }
 
-    /// Returns the way to try next at a moment, and its cost.
-    fn cheapest_way(&self, cue: &Cue, costs: &Costs<'_>, rng: &mut Pcg64) -> Option<(f64, &Means)> {
+    /// Returns the way to try next at a moment, and its cost. With `crashes`, it is a crash.
+    fn cheapest_way(
+        &self,
+        cue: &Cue,
+        crashes: bool,
+        costs: &Costs<'_>,
+        rng: &mut Pcg64,
+    ) -> Option<(f64, &Means)> {
         let covered = self.all.moments.get(&cue.moment())?;
         let doubt = match self.is_rare(covered) {
             true => self.flukes as f64,
             false => 0.0,
         };
-        let ways = self.ways.iter().filter_map(|way| {
+        let ways = self.ways.iter().filter(|way| !crashes || way.crashes());
+        let ways = ways.filter_map(|way| {
             let cost = costs.pair(cue, covered, way)?;
             Some((cost + doubt + rng.random::<f64>(), way))
         });
@@ -398,7 +436,12 @@ impl Chooser {
             aims.extend(self.ground.has_leader.then(|| Aim::Leader.write()));
             aims.extend(vec![Aim::All.write(); if way.crashes() { 2 } else { 0 }]);
         }
-        let aim = aims.choose(&mut self.rng).map_or(THERE, String::as_str);
+        // A crash of all nodes has its turn early.
+        self.crashes += u64::from(way.crashes());
+        let all = aims.iter().find(|aim| Aim::read(aim) == Aim::All);
+        let all = all.filter(|_| way.crashes() && self.crashes == 2);
+        let aim = all.or(aims.choose(&mut self.rng));
+        let aim = aim.map_or(THERE, String::as_str);
         let at = match Aim::read(aim) {
             Aim::One | Aim::Minority => THERE,
             Aim::Leader => {

@@ -97,7 +97,9 @@ impl<'a> Costs<'a> {
         let way = way.rank(cue)?
             + 4.0 * (self.struck(own) + own.not_reached) as f64
             + 1.5 * count(&family.struck)
-            + 0.1 * count(&self.ways);
+            + 0.1 * count(&self.ways)
+            // Each way has its turn early.
+            - 6.0 / (1.0 + count(&self.ways)).powi(2);
         Some(moment + way)
     }
 }

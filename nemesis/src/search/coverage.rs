@@ -15,6 +15,9 @@ pub struct Coverage {
     pub moments: BTreeMap<String, Covered>,
     /// The number of episodes with each cause. A cause is what may make a node do rare work: a chore, a fault, or `idle`.
     pub causes: BTreeMap<String, u64>,
+    /// How often a story has had each sequence of steps: `stop leader, calls, start behind`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub sequences: BTreeMap<String, u64>,
     /// The episodes of one run, in order. A sum of tables has none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub episodes: Vec<Episode>,
@@ -77,6 +80,7 @@ impl Coverage {
     /// Adds the counts of another table, but not its episodes. A moment that was already seen keeps its time.
     pub fn merge(&mut self, other: &Self) {
         add(&mut self.causes, &other.causes);
+        add(&mut self.sequences, &other.sequences);
         for (moment, theirs) in &other.moments {
             let ours = self.moments.entry(moment.clone()).or_default();
             if ours.seen == 0 {

@@ -30,6 +30,10 @@ pub struct Search {
     pub lag: f64,
     /// The moments at which no fault strikes.
     pub avoid: Vec<String>,
+    /// The number of strikes at moments after which the run ends, if its time has not ended it before.
+    pub strikes: Option<u64>,
+    /// Whether the search goes on after a process has crashed, if it starts again.
+    pub goes_on: bool,
 }
 
 impl Default for Search {
@@ -39,6 +43,8 @@ impl Default for Search {
             blind: 0.2,
             lag: 0.05,
             avoid: Vec::new(),
+            strikes: None,
+            goes_on: false,
         }
     }
 }

@@ -22,7 +22,7 @@ use super::{
 use crate::{Ambush, Faults, Injector, Life, Order, inject::Positions};
 
 /// How long the system is watched without a fault.
-const IDLE: Duration = Duration::from_secs(2);
+const IDLE: Duration = Duration::from_millis(700);
 /// The time that the clients get on a healthy system before the next episode.
 const REST: Duration = Duration::from_millis(150);
 /// The time between the faults of an episode that overlap.
@@ -70,7 +70,7 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// Searches until the run is over, or the system is unwell. Calls `tell` with the counts of this run after each episode.
+    /// Searches until the run is over, the strikes are made, or the system is unwell. Calls `tell` with the counts of this run after each episode.
     pub fn search(
         &self,
         options: &Search,
@@ -95,7 +95,7 @@ impl<'a> Stage<'a> {
         // What the nodes did before the run will not come again.
         self.survey(&mut logs);
         tell(&chooser.run);
-        while !(self.is_over)() {
+        while !(self.is_over)() && options.strikes.is_none_or(|most| chooser.strikes() < most) {
             let (plot, from) = (chooser.next(), self.injector.now());
             let struck = self.play(&plot);
             let is_well = self.recovers();

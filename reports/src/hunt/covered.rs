@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Hunt, Map, struck};
+use super::{Hunt, Map, Moments};
 use crate::{
     escape::{PROSE, inert},
     number::{count, grouped},
@@ -85,14 +85,10 @@ impl Hunt {
             ),
             self.states().unwrap_or_default(),
         ];
-        let moments = match map.len() - struck(map) {
-            0 => String::new(),
-            n => format!("{n} of the {} moments seen", map.len()),
-        };
         let never = [
             named("workloads: ", workloads.difference(&tried), ""),
             named("faults: ", &(&kinds - &injected) - &verified, ""),
-            moments,
+            Moments::of_map(map).spared(),
         ];
         let in_vain = [
             named("workloads: ", tried.difference(&judged), ""),
@@ -168,7 +164,7 @@ mod tests {
                 "covered  1,200 calls · 1 of 3 workloads (bank) · 2 strikes (kill × 2) · 884 crash states",
                 "exhausted  the crash states of bank on 1 with kill",
                 "no verdict on  workloads: queue · faults: pause",
-                "never tried  workloads: log · faults: disk · 1 of the 1 moments seen",
+                "never tried  workloads: log · faults: disk · 1 of 1 file operation",
                 "not possible  faults: power",
             ]
         );

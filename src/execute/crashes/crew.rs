@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{
     execute::provision::{Provisioned, provision},
-    process::bug_report,
+    process::{bug_report, idle::Idle},
 };
 
 /// How often the progress is shown.
@@ -111,7 +111,7 @@ pub(super) fn work(
             plan.ui.states(tally.tried, tally.states, &tally.words());
             let has_room =
                 || headroom::left().is_none_or(|left| left > MEMORY * (nodes as u64 + 1));
-            let more = match (plan.options.labs, idle.lately()) {
+            let more = match (plan.options.labs, idle.over(LOOK)) {
                 _ if is_over || is_stuck.load(Relaxed) => 0,
                 (Some(labs), _) => labs.get() - crew.len(),
                 (None, Some(idle)) if coming.load(Relaxed) == 0 && has_room() => {
@@ -254,24 +254,4 @@ fn try_states(plan: &Plan<'_>, bench: &mut Bench, board: &Board) -> Result<(), F
         keep::offer(plan, bench, board, tried, Some(&fillings))?;
     }
     Ok(())
-}
-
-/// Counts the time for which processors are idle.
-struct Idle(Instant, u64);
-
-impl Idle {
-    fn now() -> Self {
-        let stat = std::fs::read_to_string("/proc/stat").unwrap_or_default();
-        let ticks = stat
-            .split_whitespace()
-            .nth(4)
-            .and_then(|it| it.parse().ok());
-        Self(Instant::now(), ticks.unwrap_or_default())
-    }
-
-    /// Returns the number of processors that were idle since the last answer, if that was long enough ago.
-    fn lately(&mut self) -> Option<f64> {
-        let before = (self.0.elapsed() >= LOOK).then(|| std::mem::replace(self, Self::now()))?;
-        Some(self.1.saturating_sub(before.1) as f64 / 100.0 / (self.0 - before.0).as_secs_f64())
-    }
 }

@@ -32,7 +32,7 @@ pub(in crate::hunt) struct Turn<'a> {
 
 impl Swarm {
     /// Returns whether the user has asked for nothing but crash states.
-    pub(super) fn only_crashes(&self) -> bool {
+    pub(in crate::hunt) fn only_crashes(&self) -> bool {
         self.config.schedule.crashes.is_some()
     }
 

@@ -35,7 +35,8 @@ fn weight(workload: &str, manner: Manner) -> f64 {
         (_, Manner::Contention) => 0.5,
         // In these, the reads after a crash show every write that was lost or made twice.
         (ListAppend::NAME | Sets::NAME | Queues::NAME | Logs::NAME, Manner::Crashes) => 8.0,
-        (_, Manner::Crashes) => 1.0,
+        (ListAppend::NAME | Sets::NAME, Manner::Story) => 8.0,
+        (_, Manner::Crashes | Manner::Story) => 1.0,
         // These follow the state of a node while it is replaced by a snapshot.
         (Watches::NAME | Logs::NAME | Queues::NAME, Manner::Behind) => 6.0,
         (ListAppend::NAME | Watches::NAME | Queues::NAME, _) => 3.0,
@@ -43,6 +44,12 @@ fn weight(workload: &str, manner: Manner) -> f64 {
         (UniqueIds::NAME, _) => 0.5,
         _ => 1.0,
     }
+}
+
+/// Returns whether a story can read all data of a workload.
+pub(super) fn can_be_read(workload: &str) -> bool {
+    let workload = subject::named(workload).ok().and_then(|it| it.workload);
+    workload.is_some_and(|it| it.driven.can_be_read())
 }
 
 impl Swarm {
@@ -59,6 +66,7 @@ impl Swarm {
             true => allows(setup, name) && setup.is_ready_for(name, version),
             false => name == self.config.workload.0,
         });
+        served.retain(|name| manner != Manner::Story || can_be_read(name));
         let weighted = Vec::from_iter(served.iter().map(|name| (name, weight(name, manner))));
         let workload = deck.weighted(&manner.workloads(), &weighted);
         let workload = workload.ok_or_else(|| {

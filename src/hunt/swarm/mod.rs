@@ -15,13 +15,14 @@ use serde_json::json;
 use subject::exit::Failure;
 
 pub(super) use self::crashes::Turn;
+use self::load::can_be_read;
 use super::{
     deck::{Deck, name},
     setup::Setup,
     stress::{Manner, Stress},
 };
 use crate::{
-    config::{Config, LabChoice, Layers, NodeSource, Origin},
+    config::{Config, LabChoice, Layers, NodeSource, Origin, STORY, SWEEP},
     execute::survey::{Abilities, Survey},
     registry,
     registry::{RegisteredTarget, TargetKind},
@@ -37,6 +38,8 @@ pub(super) const SETUP: &str = "setup";
 pub(super) const CRASHES_SETUP: &str = "setup of crashes";
 /// The number of draws that the target may refuse in a row.
 const PATIENCE: usize = 100;
+/// The number of strikes after which a search ends.
+const STRIKES: u64 = 30;
 /// The share of a search's episodes that strike at a random time.
 const BLIND: f64 = 0.2;
 /// The share of episodes in which a follower falls behind, in [`Manner::Behind`].
@@ -64,12 +67,25 @@ pub(super) struct Situation<'a> {
     pub(super) avoid: &'a [String],
     /// The time that a run usually takes besides its workload.
     pub(super) overhead: Duration,
+    /// What must not end a cluster.
+    pub(super) known: &'a Known,
     /// The longest time for a workload.
     pub(super) longest: Duration,
     /// What is known about crash states.
     pub(super) turn: Turn<'a>,
     /// Whether they have had less than their share of the time.
     pub(super) crashes_are_due: bool,
+}
+
+/// The symptoms that may be of a known bug.
+#[derive(Default)]
+pub(super) struct Known {
+    /// Whether any may be.
+    pub(super) is_any: bool,
+    /// Whether a crash may be.
+    pub(super) crashes: bool,
+    /// The workloads in whose histories a violation may be.
+    pub(super) workloads: BTreeSet<&'static str>,
 }
 
 /// A cluster to run.
@@ -90,6 +106,11 @@ pub(super) struct Plan {
 }
 
 impl Plan {
+    /// Returns the setting and the value under which the deck has counted its manner.
+    pub(super) fn manner(&self) -> (&'static str, String) {
+        (Manner::setting(self.nodes), format!("{:?}", self.manner))
+    }
+
     /// Describes the cluster as if it had only these kinds of fault. An empty list changes nothing.
     pub(super) fn what_with(&self, kinds: &[String]) -> String {
         match Config::of(&self.layers) {
@@ -237,7 +258,7 @@ impl Swarm {
         let crashes = match turn {
             Some(turn) => Some(self.crashes(deck, &turn, (number, &stress), &mut layers)?),
             None => self
-                .live(deck, now, (manner, &stress), &mut layers)
+                .live(deck, now, (manner, setup, &stress), &mut layers)
                 .map(|()| None)?,
         };
         let config = Config::of(&layers)?;
@@ -259,10 +280,20 @@ impl Swarm {
         &self,
         deck: &mut Deck,
         now: &Situation<'_>,
-        (manner, stress): (Manner, &Stress<'_>),
+        (manner, setup, stress): (Manner, &Setup, &Stress<'_>),
         layers: &mut Layers,
     ) -> Result<(), Failure> {
-        let nodes = stress.nodes;
+        let (nodes, workload) = (stress.nodes, layers.config()?.workload.0);
+        let is_known = now.known.is_any || now.known.workloads.contains(workload);
+        self.put(layers, "run.fail_fast", !is_known)?;
+        if manner == Manner::Story {
+            let walk = json!({ "majority": setup.majority, "memory": self.memory });
+            self.put(layers, "faults", stress.story(deck))?;
+            self.put(layers, "schedule", json!({ STORY: walk }))?;
+            self.put(layers, "run.reads", 0.1)?;
+            let time = Duration::from_secs(if nodes == 1 { 15 } else { 60 }).min(now.longest);
+            return self.put(layers, "run.time", format!("{}s", time.as_secs().max(2)));
+        }
         let faults = match manner {
             Manner::Contention | Manner::Routine => json!("none"),
             _ => stress.faults(deck, manner),
@@ -279,6 +310,8 @@ impl Swarm {
             Manner::Routine if nodes > 1 && stress.has(Kind::Upgrade) => 60,
             Manner::Routine if nodes > 1 => 40,
             Manner::Behind => 40,
+            // Its strikes end it.
+            Manner::Search if !flat_out => 90,
             _ if flat_out || nodes == 1 => 20,
             _ => 30,
         };
@@ -288,11 +321,12 @@ impl Swarm {
         let time = longer.clamp(time, time * 4).min(now.longest);
         let time = Time(Duration::from_secs(time.as_secs().max(2)));
         self.put(layers, "run.time", time.to_string())?;
-        self.put(layers, "run.fail_fast", true)?;
         match manner {
             Manner::Search | Manner::Behind => {
-                let mut search =
-                    json!({ "memory": self.memory, "blind": BLIND, "avoid": now.avoid });
+                let mut search = json!({
+                    "memory": self.memory, "blind": BLIND, "avoid": now.avoid, "strikes": STRIKES,
+                    "goes_on": now.known.is_any || now.known.crashes,
+                });
                 if manner == Manner::Behind {
                     search["lag"] = json!(LAG);
                 }
@@ -303,9 +337,32 @@ impl Swarm {
                 self.put(layers, "schedule", schedule)?;
             }
             Manner::Routine => self.put(layers, "schedule", stress.routine(deck))?,
-            Manner::Contention | Manner::Crashes => {}
+            Manner::Contention => self.sweep(setup, (nodes, now.longest), layers)?,
+            Manner::Story | Manner::Crashes => {}
         }
         Ok(())
+    }
+
+    /// Lets a single server meet every combination of the clients' options, if the setup has several.
+    fn sweep(
+        &self,
+        setup: &Setup,
+        (nodes, longest): (usize, Duration),
+        layers: &mut Layers,
+    ) -> Result<(), Failure> {
+        let mut sweep = setup.options.clone();
+        sweep.retain(|name, values| {
+            let is_own = self.target.client_options().contains(&name.as_str());
+            is_own && values.len() > 1 && self.is_free(&format!("target.{name}"))
+        });
+        let has_lab = matches!(self.config.cluster.lab, Some(LabChoice::Nodes(_)));
+        if sweep.is_empty() || nodes > 1 || !has_lab || !self.is_free("schedule") {
+            return Ok(());
+        }
+        let turns: usize = sweep.values().map(Vec::len).product();
+        let each = (longest.as_secs() / turns as u64).clamp(2, 5);
+        self.put(layers, "run.time", format!("{each}s"))?;
+        self.put(layers, "schedule", json!({ SWEEP: sweep }))
     }
 
     /// Returns true if neither the user nor the target has set this value. The target's default workload is only a suggestion.
@@ -362,8 +419,7 @@ impl Swarm {
         all.retain(|(.., nodes)| turn.is_none_or(|it| !it.is_first) || Some(*nodes) == fewest);
         let named = all.iter().map(|(_, number, nodes)| {
             let size = match nodes {
-                1 if turn.is_some() => 4.0,
-                1 => 1.5,
+                1 => 4.0,
                 3 => 2.0,
                 _ => 1.0,
             };
@@ -455,16 +511,30 @@ impl Swarm {
         let searches = self.memory.is_some() && !scheduled;
         let has_isolation = setup.options.contains_key("isolation");
         let can_lag = stress.nodes >= 3 && stress.has(Kind::Partition);
-        // A single server restarts without an election, so a search strikes most often there. Routine work needs peers to go wrong.
-        let alone = stress.nodes == 1;
-        let by_size = |one: f64, several: f64| if alone { one } else { several };
-        let search = by_size(5.0, 3.0);
-        let blind = 1.2 + if searches { 0.0 } else { search };
-        let routine = by_size(0.25, 1.2) * if stress.has(Kind::Upgrade) { 5.0 } else { 1.0 };
-        let contention = by_size(0.6, 0.3) * if has_isolation { 6.0 } else { 1.0 };
+        let can_end = stress.has(Kind::Kill) || stress.has(Kind::Terminate);
+        let can_read = match self.is_free(WORKLOAD) {
+            true => stress
+                .abilities
+                .workloads
+                .iter()
+                .any(|it| allows(setup, it) && can_be_read(it)),
+            false => can_be_read(self.config.workload.0),
+        };
+        // The weights are shares of the time. A single server restarts without an election, so a search strikes most often there.
+        // Stories and routine work need peers to go wrong.
+        let by_size = |one: f64, several: f64| if stress.nodes == 1 { one } else { several };
+        let search = by_size(8.5, 5.0);
+        let blind = by_size(0.5, 0.8) + if searches { 0.0 } else { search };
+        let routine = by_size(0.15, 0.7) * if stress.has(Kind::Upgrade) { 8.0 } else { 1.0 };
+        let contention = by_size(0.35, 0.2) * if has_isolation { 14.0 } else { 1.0 };
         let all = [
             (Manner::Search, search, faulty && searches),
-            (Manner::Behind, 0.8, free && searches && can_lag),
+            (Manner::Behind, 1.0, free && searches && can_lag),
+            (
+                Manner::Story,
+                by_size(0.5, 2.3),
+                free && searches && can_end && can_read,
+            ),
             (Manner::Blind, blind, faulty),
             (Manner::Routine, routine, free && stress.has_routine()),
             (Manner::Contention, contention, calm),
@@ -473,14 +543,7 @@ impl Swarm {
         let named = all
             .iter()
             .map(|(it, weight, _)| (format!("{it:?}"), *weight));
-        let at = deck.position(
-            if alone {
-                "manner alone"
-            } else {
-                "manner among peers"
-            },
-            named,
-        );
+        let at = deck.position(Manner::setting(stress.nodes), named);
         at.map_or(Manner::Contention, |at| all[at].0)
     }
 }
@@ -499,8 +562,8 @@ fn what(config: &Config, nodes: usize, manner: Manner, faults: &str) -> String {
     let mut parts = vec![
         config.case_name(),
         format!("{nodes} node{}", if nodes == 1 { "" } else { "s" }),
-        config.run.rate.to_string(),
     ];
+    parts.extend((manner != Manner::Story).then(|| config.run.rate.to_string()));
     let tiny = config.target.options.get("tiny");
     parts.extend(tiny.filter(|it| name(it) == "true").map(|_| "tiny".into()));
     parts.push(match manner {
@@ -508,7 +571,9 @@ fn what(config: &Config, nodes: usize, manner: Manner, faults: &str) -> String {
         Manner::Behind => format!("{faults} while a follower catches up"),
         Manner::Blind => faults.to_owned(),
         Manner::Routine => format!("{faults} in turn"),
+        Manner::Contention if config.schedule.sweep.is_some() => "no faults, a sweep".to_owned(),
         Manner::Contention => "no faults".to_owned(),
+        Manner::Story => format!("{faults} in a story"),
         Manner::Crashes => format!("{faults} at every file operation"),
     });
     parts.join(", ")
@@ -546,6 +611,7 @@ mod tests {
         Situation {
             version: Some("1000"),
             avoid: &[],
+            known: Box::leak(Box::default()),
             overhead: Duration::ZERO,
             longest,
             turn: Turn {

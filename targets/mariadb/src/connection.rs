@@ -58,6 +58,26 @@ impl Variables {
 }
 
 impl Access {
+    /// Empties the database of the clients, on servers that schism has started.
+    pub(crate) fn drop_tables(&self, nodes: &[Node]) -> Result<(), control::Error> {
+        let space = crate::product::SPACE;
+        let remove = async |node: &Node| {
+            let mut connection = self.connect(node).await?;
+            for verb in ["DROP", "CREATE"] {
+                let done = connection
+                    .query_drop(format!("{verb} DATABASE {space}"))
+                    .await;
+                done.map_err(|e| crate::errors::words(&e))?;
+            }
+            Ok(())
+        };
+        kit::ask_first(
+            nodes,
+            ("drop the tables", std::time::Duration::from_secs(30)),
+            remove,
+        )
+    }
+
     /// Returns the access to servers that other people run.
     pub(crate) fn new(
         servers: Vec<Server>,

@@ -54,6 +54,7 @@ pub struct Product;
 
 impl kit::Product for Product {
     const SAFE: &'static str = include_str!("safe.yaml");
+    const CLIENT_OPTIONS: &'static [&'static str] = &["isolation", "writes", "snapshot_isolation"];
     type Options = Options;
     const NAME: &'static str = "mariadb";
     const ABOUT: &'static str =

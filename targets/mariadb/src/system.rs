@@ -315,6 +315,10 @@ impl System for Mariadb {
 
     kit::versions_from!(release);
 
+    fn drop_tables(&self, _: &Cluster) -> Option<Result<(), Error>> {
+        Some(self.access.drop_tables(&self.nodes))
+    }
+
     fn server(&self) -> Option<&str> {
         self.release.is_usual().then_some("mariadbd")
     }

@@ -29,6 +29,7 @@ pub struct Product;
 
 impl kit::Product for Product {
     const SAFE: &'static str = include_str!("safe.yaml");
+    const CLIENT_OPTIONS: &'static [&'static str] = &["isolation", "writes", "find_by"];
     type Options = Options;
     const NAME: &'static str = "postgres";
     const ABOUT: &'static str = "PostgreSQL 12 or later, alone or with standbys, over SSH; or any server that speaks its protocol: --at HOST:PORT";

@@ -202,6 +202,17 @@ impl System for Postgres {
 
     kit::versions_from!(release);
 
+    fn drop_tables(&self, _: &Cluster) -> Option<Result<(), Error>> {
+        let removal = format!("DROP SCHEMA IF EXISTS {SPACE} CASCADE");
+        let remove = async |node: &Node| {
+            let connection = self.access.connect(node, To::Primary).await?;
+            let removed = connection.value(&removal).await;
+            Ok(removed.map(drop).map_err(kit::ConnectError::from)?)
+        };
+        let terms = ("drop the tables", Duration::from_secs(30));
+        Some(kit::ask_first(&self.nodes, terms, remove))
+    }
+
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
         let install = software::install(&self.release);
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&install))

@@ -5,8 +5,9 @@ shift 2
 # the process. It fails if the process is gone or a zombie, or if the start time differs (the ID was reused).
 find() {
   read -r pid start 2>/dev/null <"$pid_file" || return 1
-  stat=$(cat "/proc/$pid/stat" 2>/dev/null) || return 1
-  stat=${stat##*) }
-  state=${stat%% *}
-  [ "$state" != Z ] && [ "$(echo "$stat" | cut -d' ' -f20)" = "$start" ]
+  { read -r stat <"/proc/$pid/stat"; } 2>/dev/null || return 1
+  # shellcheck disable=SC2086 # The fields are numbers and a letter.
+  set -- ${stat##*) }
+  state=$1
+  [ "$state" != Z ] && [ "${20}" = "$start" ]
 }

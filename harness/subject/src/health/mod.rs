@@ -48,6 +48,8 @@ pub enum Entry {
     Restart(Restart),
     /// No write succeeded after the faults, or the nodes were asked because one did not serve.
     Writes(Writes),
+    /// The nodes that were present in a story took no write.
+    Standstill(Standstill),
     /// The last digests of the nodes' copies.
     Digests(Digests),
     /// A line that a later release wrote.
@@ -77,6 +79,8 @@ pub struct Terms {
     pub watched: bool,
     /// The number of nodes. Release 0.2.0 did not record it.
     pub nodes: usize,
+    /// Whether the faults go on after a crash. Crashes with other last words are then findings of their own.
+    pub goes_on: bool,
 }
 
 impl Terms {
@@ -178,6 +182,15 @@ pub struct Writes {
     pub overload: Option<String>,
 }
 
+/// The calls with which a story has demanded a write in vain.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Standstill {
+    /// The nodes that were down or cut off.
+    pub absent: Vec<String>,
+    /// The calls, and the other nodes.
+    pub writes: Writes,
+}
+
 /// What a node did with those calls.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Asked {
@@ -217,6 +230,7 @@ pub struct Health {
     recovery: Option<Recovery>,
     restarts: Vec<Restart>,
     writes: Option<Writes>,
+    standstill: Option<Standstill>,
     digests: Option<Digests>,
 }
 
@@ -243,6 +257,7 @@ impl FromIterator<Entry> for Health {
                 Entry::Recovery(recovery) => health.recovery = Some(recovery),
                 Entry::Restart(restart) => health.restarts.push(restart),
                 Entry::Writes(writes) => health.writes = Some(writes),
+                Entry::Standstill(standstill) => health.standstill = Some(standstill),
                 Entry::Digests(digests) => health.digests = Some(digests),
                 Entry::Other => {}
             }

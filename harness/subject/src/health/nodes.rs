@@ -85,6 +85,10 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
     if let Some(writes) = health.writes.as_ref().filter(|it| !it.taken && is_news) {
         outcome.no_writes(excuses, system, writes, &judged.may_be_down);
     }
+    let is_news = is_news && !excuses.has_crashed();
+    if let Some(standstill) = health.standstill.as_ref().filter(|_| is_news) {
+        outcome.standstill(excuses, system, standstill);
+    }
     let mut crashes = Vec::new();
     for ended in exits {
         match excuses.for_exit(ended) {
@@ -93,7 +97,11 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
             None => crashes.push(ended),
         }
     }
-    outcome.findings.extend(crashed(system, &crashes));
+    while let Some(first) = crashes.first().copied() {
+        let is_alike = |it: &mut &Ended| !excuses.terms.goes_on || first.said.is_like(&it.said);
+        let alike = Vec::from_iter(crashes.extract_if(.., is_alike));
+        outcome.findings.extend(crashed(system, &alike));
+    }
     if !outcome.excused.is_empty() {
         let remedy = "nothing to do; health.jsonl in the run's folder has the details";
         judged.warn(super::EXCUSED, sentences(&outcome.excused), remedy);

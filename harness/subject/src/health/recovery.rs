@@ -3,9 +3,10 @@
 
 use checkers::health::NO_RECOVERY;
 use history::Nanos;
+use reports::number::list;
 
 use super::{
-    Excuses, Recovery, Unwell, Writes,
+    Excuses, Recovery, Standstill, Unwell, Writes,
     excuses::Why,
     finding,
     nodes::{Outcome, UNPROVEN},
@@ -121,6 +122,53 @@ impl Outcome {
         self.findings.push(finding(
             (NO_RECOVERY, "recoverable"),
             format!("{who} takes no writes after the faults"),
+            explanation,
+            (writes.from, writes.until),
+        ));
+    }
+
+    /// Judges nodes that have taken no write while the others were absent.
+    pub(super) fn standstill(
+        &mut self,
+        excuses: &Excuses<'_>,
+        system: &str,
+        standstill: &Standstill,
+    ) {
+        let Standstill { absent, writes } = standstill;
+        let present = Vec::from_iter(writes.nodes.iter().map(|it| it.seen.node.clone()));
+        let (present, waited) = (list(&present), writes.until.since(writes.from).as_secs());
+        let what = format!("no write succeeded on {present} within {waited} s");
+        let mut each = writes.nodes.iter().map(|it| &it.seen);
+        let may_be_down = each.any(|it| excuses.for_outage(it, writes.until).is_some());
+        let first = writes.nodes.iter().max_by_key(|it| it.refused);
+        let is_majority = writes.nodes.len() > absent.len() && !may_be_down;
+        let Some(first) = first.filter(|it| it.refused > 0 && is_majority) else {
+            let remedy =
+                "demand a write only of a healthy majority, and with a workload that sends one";
+            return self.doubt(UNPROVEN, what, remedy);
+        };
+        if self.is_overloaded(&what, writes.overload.as_deref()) {
+            return;
+        }
+        let (who, others) = match absent.is_empty() {
+            true => ("the cluster", String::new()),
+            false => (
+                "a majority",
+                format!(", while {} stayed down or cut off", list(absent)),
+            ),
+        };
+        let Unwell {
+            node, answer, said, ..
+        } = &first.seen;
+        let explanation = format!(
+            "{system} ran on {present}, which could reach each other{others}. Yet no write succeeded within {waited} s, although it \
+             may take only {} s to recover. {node} said: “{answer}”. {}",
+            excuses.terms.recovers_within.as_secs_f64(),
+            said.sentence()
+        );
+        self.findings.push(finding(
+            (NO_RECOVERY, "recoverable"),
+            format!("{who} takes no writes"),
             explanation,
             (writes.from, writes.until),
         ));

@@ -24,6 +24,7 @@ pub struct Product;
 
 impl kit::Product for Product {
     const SAFE: &'static str = include_str!("safe.yaml");
+    const CLIENT_OPTIONS: &'static [&'static str] = &["isolation", "writes"];
     type Options = Options;
     const NAME: &'static str = "mysql";
     const ABOUT: &'static str = "MySQL, alone, with replicas or as a replication group, over SSH; or a running server: --at HOST:PORT";

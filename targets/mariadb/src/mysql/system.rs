@@ -195,6 +195,10 @@ impl System for Mysql {
 
     kit::versions_from!(release);
 
+    fn drop_tables(&self, _: &Cluster) -> Option<Result<(), Error>> {
+        Some(self.access.drop_tables(&self.nodes))
+    }
+
     /// Does nothing, because each release brings its libraries.
     fn install(&self, _: &Cluster) -> Result<(), Error> {
         Ok(())

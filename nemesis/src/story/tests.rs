@@ -1,0 +1,121 @@
+//! Tests the language of stories, the parts of the nodes, and the walk on an imagined cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use history::fault::FaultId;
+
+use super::{KINDS, Step, Verb, Walk, cast::Cast, walk::Walker};
+
+fn cast(size: usize, leader: usize) -> Cast {
+    let mut cast = Cast::new((1..=size).map(|n| format!("n{n}")));
+    cast.leader = Some(leader);
+    cast
+}
+
+#[test]
+fn a_step_reads_back_the_same_and_a_wrong_one_says_what_it_lacks() {
+    let good = "calls 0, write, stop n1, kill leader, cut follower n3, start, heal n3, chore compact leader n2, replace n2, lead n1";
+    for text in good.split(", ") {
+        assert_eq!(text.parse::<Step>().unwrap().to_string(), text);
+    }
+    for (text, said) in [
+        ("", "must begin"),
+        ("halt n1", "must begin"),
+        ("calls -1", "a number"),
+        ("calls 100001", "a number"),
+        ("write n1", "no place"),
+        ("stop", "needs a node"),
+        ("stop n1 n2", "no place"),
+        ("chore", "name of a chore"),
+    ] {
+        assert!(text.parse::<Step>().unwrap_err().contains(said), "{text}");
+    }
+}
+
+#[test]
+fn nodes_swap_their_parts_to_fit_a_role_and_steps_without_sense_are_left_out() {
+    let mut cast = cast(3, 2);
+    let written = "kill leader n1, stop n1, heal n1, cut follower n3, start n1, lead n1, kill leader n2, start, start";
+    let mut told = Vec::new();
+    for step in written.split(", ") {
+        for step in cast.bind(&step.parse().unwrap()) {
+            cast.follow(&step, FaultId(0));
+            told.push(step.to_string());
+        }
+    }
+    let real = "kill leader n3, cut follower n1, start n3, kill follower n2, start n2";
+    assert_eq!(told.join(", "), real);
+}
+
+/// Returns each step of a walk, with the number of nodes that were present before it.
+fn walk(
+    majority: bool,
+    memory: &BTreeMap<String, u64>,
+    seed: u64,
+) -> (Vec<(Step, usize)>, BTreeMap<String, u64>) {
+    let options = Walk {
+        majority,
+        ..Walk::default()
+    };
+    let means = (KINDS.to_vec(), vec!["compact".to_owned()]);
+    let (mut cast, mut steps) = (cast(5, 0), Vec::new());
+    let mut walker = Walker::new(&options, means, memory.clone(), seed);
+    while let Some(step) = walker.next(&cast) {
+        steps.push((step.clone(), cast.present().len()));
+        cast.follow(&step, FaultId(0));
+        let (present, named) = (cast.present(), |at: &usize| {
+            step.node == Some(format!("n{}", at + 1))
+        });
+        let asked = present
+            .iter()
+            .copied()
+            .find(|at| step.verb == Verb::Lead && named(at));
+        let stays = cast.leader.filter(|at| present.contains(at));
+        cast.leader = asked.or(stays).or(present.first().copied());
+        cast.leader.take_if(|_| present.len() < 3);
+    }
+    (steps, walker.own)
+}
+
+#[test]
+fn only_a_system_that_promises_it_loses_its_majority_and_must_write_as_soon_as_one_is_back() {
+    let (mut verbs, mut returns) = (BTreeSet::new(), 0);
+    for seed in 0..30 {
+        let (careful, _) = walk(false, &BTreeMap::new(), seed);
+        assert_eq!(careful.len(), 80);
+        assert!(
+            careful
+                .iter()
+                .all(|(step, present)| *present >= 3 && step.verb != Verb::Write)
+        );
+        let (bold, _) = walk(true, &BTreeMap::new(), seed);
+        for pair in bold.windows(2).filter(|it| (it[0].1, it[1].1) == (2, 3)) {
+            assert_eq!(pair[1].0.verb, Verb::Write);
+            returns += 1;
+        }
+        verbs.extend(bold.iter().map(|(step, _)| step.verb.word()));
+    }
+    assert!(returns > 5 && verbs.len() == 10, "{returns} {verbs:?}");
+}
+
+#[test]
+fn a_walk_prefers_the_sequences_that_its_memory_lacks_and_lets_recovered_nodes_lead() {
+    let distinct = |remembers: bool| {
+        let (mut all, none) = (BTreeMap::new(), BTreeMap::new());
+        for seed in 0..20 {
+            for (sequence, times) in walk(true, if remembers { &all } else { &none }, seed).1 {
+                *all.entry(sequence).or_default() += times;
+            }
+        }
+        all
+    };
+    let all = distinct(true);
+    assert!(all.len() > distinct(false).len());
+    let times = |end: &str| {
+        all.iter()
+            .filter(|it| it.0.ends_with(end))
+            .map(|it| it.1)
+            .sum::<u64>()
+    };
+    assert!(times("lead recovered follower") > 2 * times("lead follower"));
+}

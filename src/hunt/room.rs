@@ -1,0 +1,93 @@
+//! Decides when a further job may begin its cluster, if the user has not said how many run at once. Clusters mostly wait, so there may be
+//! more of them than processors. A job asks anew for each cluster, so their number falls again when servers wait for a processor.
+
+use std::time::Duration;
+
+/// The largest number of jobs for each processor.
+pub(super) const JOBS: u32 = 3;
+/// The share of a processor that must be idle for a further cluster.
+const IDLE: f64 = 0.5;
+/// The time in which a new cluster shows what it needs.
+const RAMP: Duration = Duration::from_millis(1500);
+/// The memory that must stay free if the further cluster needs as much as the others do.
+const RESERVE: u64 = 2 << 30;
+
+/// How busy the machine is.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Room {
+    /// The number of jobs at work.
+    pub(super) jobs: u32,
+    /// Whether one of them tries crash states beside the search. It takes whatever is idle.
+    pub(super) yields: bool,
+    /// The number of processors that were idle lately.
+    pub(super) idle: f64,
+    /// The time of the hunt at which the last job was admitted.
+    pub(super) admitted: Duration,
+    /// The free memory when the hunt began, and now.
+    pub(super) memory: Option<(u64, u64)>,
+}
+
+impl Room {
+    pub(super) fn admits(&self, now: Duration) -> bool {
+        let each = |(first, left): (u64, u64)| first.saturating_sub(left) / u64::from(self.jobs);
+        let is_idle = self.idle >= IDLE && now >= self.admitted + RAMP;
+        self.jobs == 0
+            || (is_idle || self.jobs == 1 && self.yields)
+                && self.memory.is_none_or(|it| it.1 > each(it) + RESERVE)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_job_always_works_and_others_need_an_idle_processor_time_and_memory() {
+        let (now, memory) = (Duration::from_secs(10), Some((16 << 30, 12 << 30)));
+        let free = Room {
+            jobs: 2,
+            idle: 0.9,
+            memory,
+            ..Room::default()
+        };
+        let busy = Room { idle: 0.1, ..free };
+        let full = Some((16 << 30, 6 << 30));
+        let rooms = [
+            (free, true),
+            (busy, false),
+            (
+                Room {
+                    jobs: 0,
+                    memory: full,
+                    ..busy
+                },
+                true,
+            ),
+            (
+                Room {
+                    jobs: 1,
+                    yields: true,
+                    ..busy
+                },
+                true,
+            ),
+            (
+                Room {
+                    admitted: now,
+                    ..free
+                },
+                false,
+            ),
+            (
+                Room {
+                    memory: full,
+                    ..free
+                },
+                false,
+            ),
+        ];
+        for (room, admits) in rooms {
+            assert_eq!(room.admits(now), admits, "{room:?}");
+        }
+    }
+}
