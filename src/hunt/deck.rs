@@ -46,9 +46,27 @@ impl Deck {
         setting: &str,
         values: impl IntoIterator<Item = (N, f64)>,
     ) -> Option<usize> {
+        self.least(setting, values, 0.0)
+    }
+
+    /// Does the same for values that cost much time. One of little weight never comes first.
+    pub(super) fn share<N: AsRef<str>>(
+        &mut self,
+        setting: &str,
+        values: impl IntoIterator<Item = (N, f64)>,
+    ) -> Option<usize> {
+        self.least(setting, values, 1.0)
+    }
+
+    fn least<N: AsRef<str>>(
+        &mut self,
+        setting: &str,
+        values: impl IntoIterator<Item = (N, f64)>,
+        head: f64,
+    ) -> Option<usize> {
         let scored = values.into_iter().enumerate().map(|(at, (name, weight))| {
             let key = format!("{setting}={}", name.as_ref());
-            let score = (self.times(&key) as f64 + self.uniform()) / weight;
+            let score = (self.times(&key) as f64 + head + self.uniform()) / weight;
             (score, at, key)
         });
         let (_, at, key) = scored.min_by(|a, b| a.0.total_cmp(&b.0))?;

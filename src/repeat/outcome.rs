@@ -238,8 +238,9 @@ pub(super) fn symptoms(
             signature,
         };
         let same = |other: &&mut Symptom| {
-            let both =
-                other.is_in_history() && symptom.is_in_history() && meta.workload != Watches::NAME;
+            let is_alike = meta.workload != Watches::NAME
+                || !other.signature.is_empty() && other.signature == symptom.signature;
+            let both = other.is_in_history() && symptom.is_in_history() && is_alike;
             other.id == symptom.id || both && other.caveat.is_some() == symptom.caveat.is_some()
         };
         match all.iter_mut().find(same) {

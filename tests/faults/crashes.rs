@@ -75,22 +75,27 @@ mod nightly {
     fn a_hunt_begins_with_crash_states_and_remembers_those_that_are_exhausted() {
         let _alone = root::alone(&["/usr/bin/python3"]);
         let shell = Shell::new();
-        write_adapter(&shell, "none");
-        let hunt = [
-            "hunt",
-            "flawed.yaml",
-            "--lab",
-            "1",
-            "--budget",
-            "2m",
-            "--until-fail",
-        ];
-        shell
-            .schism(&hunt)
+        let hunt = |flaw, more: &str| {
+            write_adapter(&shell, flaw);
+            let line = format!("hunt flawed.yaml --lab 1 --set run.rate=4/s {more}");
+            shell.schism(&Vec::from_iter(line.split(' ')))
+        };
+        let exhausted = "the crash states of register on 1 with kill+lose-unsynced";
+        hunt("syncs", "--budget 90s --jobs 1")
+            .code(0)
+            .says(exhausted);
+        let hunts = std::fs::read_dir(shell.path().join("runs/hunts")).expect("there are hunts");
+        let record = hunts
+            .flatten()
+            .map(|it| it.path().join("hunt.json"))
+            .find(|it| it.exists());
+        let record = std::fs::read_to_string(record.expect("a record")).expect("text");
+        assert!(record.contains("register on 1 with"), "{record}");
+        // The program has changed since then.
+        hunt("none", "--budget 2m --until-fail --jobs 1")
             .code(1)
             .says("at every file operation")
-            .says("1 cluster")
-            .says("3 of 3");
+            .says("5 of 5");
     }
 
     #[test]

@@ -37,7 +37,7 @@ ops:
   read:  { get: "/{key}", value: "$.value" }
   write: { put: "/{key}", json: "{value}" }
 launch:
-  command: /usr/bin/python3 -c "import base64; exec(base64.b64decode('SERVER'))" {address} {port} {data} FLAW
+  command: /usr/bin/python3 -c "import base64; exec(base64.b64decode('SERVER'))" {address} {port} {data} FLAW {all}
 chores:
   idle: { run: "true", look: date +%s%N }
 excuses:

@@ -25,6 +25,7 @@ mod nodes;
 mod overlaps;
 mod refusals;
 mod secrets;
+mod stories;
 mod supervised;
 use crate::support::root;
 #[path = "../../harness/agent/tests/fuse/space.rs"]

@@ -80,6 +80,12 @@ impl<'a> Costs<'a> {
         let own = covered.ways.get(&way.name).copied().unwrap_or_default();
         // Blind faults already fall near the moments that come all the time.
         let usual = (0.5 * (covered.seen as f64 / self.episodes as f64).ln_1p()).min(2.0);
+        // No blind fault fails a single operation, and the busiest files hold what clients were promised.
+        let usual = if way.is_one_error() {
+            -2.0 * usual
+        } else {
+            usual
+        };
         // Half-done work is most likely to confuse a recovery if a file is complete under a wrong name, or empty under the right one.
         let step = match cue.op {
             Some(FileOp::Rename | FileOp::FirstWrite) | None => 0.0,

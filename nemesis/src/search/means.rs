@@ -31,7 +31,7 @@ impl Means {
             | FaultSpec::RollingRestart(_)
             | FaultSpec::Upgrade(_) => (1, 1),
             FaultSpec::Kill(_) | FaultSpec::LoseUnsynced(_) | FaultSpec::Terminate(_) => (50, 500),
-            FaultSpec::Disk(disk) if disk.how == [Trouble::OneError] => (300, 800),
+            FaultSpec::Disk(disk) if disk.how == [Trouble::OneError] => (100, 400),
             FaultSpec::Disk(disk) if disk.how == [Trouble::Stall] => (2000, 6000),
             _ => (1000, 3500),
         };

@@ -51,7 +51,8 @@ impl Walker {
         let had_majority = std::mem::replace(&mut self.had_majority, cast.can_spare(0));
         let mut choices = self.choices(cast);
         // A full healing would hide that a majority cannot go on alone.
-        let is_due = self.options.majority && self.had_majority && !had_majority;
+        let is_due =
+            self.options.majority && self.had_majority && !had_majority && !cast.is_whole();
         choices.retain(|_, (_, steps)| !is_due || steps[0].verb == Verb::Write);
         let sequences = |name: &str| {
             let [one, two] = &self.last;

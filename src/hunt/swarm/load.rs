@@ -9,7 +9,11 @@ use super::{Swarm, WORKLOAD, allows};
 use crate::{
     config::{Layers, Rate},
     execute::survey::Abilities,
-    hunt::{deck::Deck, setup::Setup, stress::Manner},
+    hunt::{
+        deck::{Deck, name},
+        setup::Setup,
+        stress::Manner,
+    },
     registry,
 };
 
@@ -67,9 +71,9 @@ impl Swarm {
             false => name == self.config.workload.0,
         });
         served.retain(|name| manner != Manner::Story || can_be_read(name));
-        let weighted = Vec::from_iter(served.iter().map(|name| (name, weight(name, manner))));
-        let workload = deck.weighted(&manner.workloads(), &weighted);
-        let workload = workload.ok_or_else(|| {
+        let weighted = served.iter().map(|it| (name(it), weight(it, manner)));
+        let at = deck.share(&manner.workloads(), weighted);
+        let workload = at.map(|at| &served[at]).ok_or_else(|| {
             Failure::usage(format!(
                 "{} does not serve the workload {}; it serves {}",
                 registry::name_of(&self.config.target.adapter),

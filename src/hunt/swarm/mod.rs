@@ -429,7 +429,7 @@ impl Swarm {
         let named = Vec::from_iter(named);
         let none = || Failure::usage(format!("{} has no safe setup", self.target.name));
         let setting = turn.map_or(SETUP, |_| CRASHES_SETUP);
-        let at = deck.position(setting, named.clone()).ok_or_else(none)?;
+        let at = deck.share(setting, named.clone()).ok_or_else(none)?;
         let (_, number, nodes) = all[at];
         Ok((number, nodes, named[at].0.clone()))
     }
@@ -543,7 +543,7 @@ impl Swarm {
         let named = all
             .iter()
             .map(|(it, weight, _)| (format!("{it:?}"), *weight));
-        let at = deck.position(Manner::setting(stress.nodes), named);
+        let at = deck.share(Manner::setting(stress.nodes), named);
         at.map_or(Manner::Contention, |at| all[at].0)
     }
 }

@@ -1,4 +1,4 @@
-"""A durable store of registers on one node, with one chosen flaw. Usage: flawed.py ADDRESS PORT DATA FLAW.
+"""A durable store of registers on one node, with one chosen flaw. Usage: flawed.py ADDRESS PORT DATA FLAW [NODES].
 
 With the FLAW `none`, the store survives the end of its process, and stops if it cannot write to its disk. With `syncs`, it also survives a
 power failure.
@@ -9,12 +9,13 @@ import http.server
 import json
 import os
 import pathlib
+import socket
 import subprocess
 import sys
 import threading
 import time
 
-address, port, data, flaw = sys.argv[1:]
+address, port, data, flaw, *nodes = sys.argv[1:]
 journal = pathlib.Path(data, "journal")
 restarted = journal.exists()
 if restarted and flaw == "refuses":
@@ -38,6 +39,12 @@ if restarted and flaw == "starves":
     sys.exit()
 journal.parent.mkdir(parents=True, exist_ok=True)
 journal.touch()
+# Only two restarts without a write between them lose the data.
+idle = pathlib.Path(data, "idle")
+if restarted and flaw == "forgets-if-idle":
+    if idle.exists():
+        journal.write_text("")
+    idle.touch()
 values = dict(json.loads(line) for line in journal.read_text().splitlines())
 # The node's memory outlives a power failure of its disk alone.
 acknowledged = pathlib.Path("/run/acknowledged")
@@ -79,6 +86,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if flaw == "aborts" and not restarted and len(values) > 0:
             print("panic: the index is broken", flush=True)
             os.abort()
+        if flaw == "forgets-if-idle":
+            idle.unlink(missing_ok=True)
+        for node in nodes[0].split(",") if flaw == "needs-all" else []:
+            try:
+                socket.create_connection(tuple(node.split(":")), timeout=1).close()
+            except OSError:
+                return self.answer("a replica is missing", 503)
         if is_stopped:
             return self.answer("the store is read-only", 503)
         if flaw.startswith("panics-") and len(values) > 0:
