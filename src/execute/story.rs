@@ -78,6 +78,11 @@ impl Narrator<'_> {
             dir.append_json(Told::FILE, &told)?;
             steps += 1;
             let has_changed = told.step.node.is_some();
+            // A node that is cut off may serve old data. Usually, it does not answer.
+            if !has_changed || told.step.verb == Verb::Cut {
+                let wish = (Wish::Glance, &teller.cut_off()[..]);
+                clients.step(self.enough, wish, GLANCE).await?;
+            }
             goes_on = goes_on && self.settles(&teller, clients, has_changed).await?;
         }
         if is_drawn {

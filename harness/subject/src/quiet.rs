@@ -24,6 +24,8 @@ pub enum Wish {
     Write,
     /// Each node answers all reads, or refuses them as healthy nodes do.
     Reads,
+    /// Each node answers all reads, or fails one.
+    Glance,
 }
 
 /// What the calls of a step have shown.
@@ -95,7 +97,7 @@ impl<O: Codec> Quiet<O> {
         };
         let shared = Arc::clone(&self.shared);
         let inner: Boxed<O> = match wish {
-            Wish::Reads => {
+            Wish::Reads | Wish::Glance => {
                 let reads = self.reads();
                 Box::new(Reading::<O> {
                     due: on
@@ -104,6 +106,7 @@ impl<O: Codec> Quiet<O> {
                         .collect(),
                     learns: !std::mem::replace(&mut self.has_read, true),
                     has_answer: false,
+                    insists: matches!(wish, Wish::Reads),
                     shared,
                 })
             }
@@ -185,7 +188,7 @@ impl<O: Codec> Generator<O> for Writing<O> {
         let heard = &lock(&self.shared).heard;
         let is_done = match self.wish {
             Wish::Calls(count) => heard.writes.len() >= count as usize,
-            Wish::Write | Wish::Reads => heard.has_written,
+            Wish::Write | Wish::Reads | Wish::Glance => heard.has_written,
         };
         match self.nodes.front().filter(|_| !is_done) {
             _ if !cx.idle() => Next::Pending,
@@ -244,6 +247,8 @@ struct Reading<O: Codec> {
     /// Whether these are the first reads.
     learns: bool,
     has_answer: bool,
+    /// Whether a read that has failed is sent again.
+    insists: bool,
     shared: Arc<Mutex<Shared>>,
 }
 
@@ -268,6 +273,7 @@ impl<O: Codec> Generator<O> for Reading<O> {
         let usual = &mut lock(&self.shared).usual;
         match outcome {
             Outcome::Ok(_) => (self.has_answer, _) = (true, reads.pop_front()),
+            _ if !self.insists => reads.clear(),
             Outcome::Fail(why)
                 if self.has_answer && (self.learns || usual.contains(why.class())) =>
             {

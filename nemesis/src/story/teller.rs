@@ -156,7 +156,13 @@ impl<'a> Teller<'a> {
         self.cast.present()
     }
 
-    /// Returns whether they are a majority.
+    /// Returns the positions of the nodes that are cut off.
+    pub fn cut_off(&self) -> Vec<usize> {
+        let is_cut = |at: &usize| matches!(self.cast.members[*at].absent, Some((_, Verb::Heal)));
+        (0..self.cast.members.len()).filter(is_cut).collect()
+    }
+
+    /// Returns whether the nodes that are present are a majority.
     pub fn has_majority(&self) -> bool {
         self.cast.can_spare(0)
     }
