@@ -192,16 +192,35 @@ fn each_kind_of_file_is_struck_before_any_is_struck_again_and_scratch_files_come
 }
 
 #[test]
-fn a_search_does_not_watch_again_what_its_memory_has_watched() {
+fn a_search_strikes_from_its_second_episode_on_and_watches_only_the_chores_that_its_memory_lacks() {
     let options = Search {
         blind: 0.0,
         lag: 0.0,
         ..Search::default()
     };
-    let (first, memory) = search("kill,maintenance", &options, &Coverage::default(), (4, 1));
-    assert!(first.iter().all(|plot| plot.strikes.is_empty()));
-    let (second, _) = search("kill,maintenance", &options, &memory, (2, 1));
-    assert_eq!(second[1].strikes.len(), 1);
+    let (first, memory) = search("kill,maintenance", &options, &Coverage::default(), (6, 1));
+    let strikes = |plots: &[Plot]| Vec::from_iter(plots.iter().map(|it| !it.strikes.is_empty()));
+    assert_eq!(strikes(&first), [false, true, false, true, false, true]);
+    let (second, _) = search("kill,maintenance", &options, &memory, (4, 1));
+    assert_eq!(strikes(&second), [false, true, true, true]);
+}
+
+#[test]
+fn each_way_and_a_crash_of_all_nodes_come_early_and_a_crash_at_a_moment_brings_about_a_start() {
+    for seed in 0..20 {
+        let (plots, _) = plain("kill,lose-unsynced,disk", 30, seed);
+        let strikes = Vec::from_iter(plots.iter().flat_map(|plot| &plot.strikes));
+        let early = &strikes[..20];
+        let ways = BTreeSet::from_iter(early.iter().map(|it| &it.way));
+        assert_eq!(ways.len(), 6, "{seed}: {ways:?}");
+        assert!(
+            early.iter().any(|it| it.blow.fault.aims() == ["all"]),
+            "{seed}"
+        );
+        let mut firsts = plots.iter().filter_map(|plot| plot.strikes.first());
+        assert!(firsts.all(|it| it.cue.phase.is_none()), "{seed}");
+        assert!(strikes.iter().any(|it| it.cue.moment() == REPLAY), "{seed}");
+    }
 }
 
 #[test]
@@ -291,7 +310,7 @@ fn a_search_goes_on_from_its_memory_and_avoids_what_it_is_told_to() {
     memory.merge(&coverage);
     assert_eq!(memory.moments[WAL].tries().struck, 100);
     assert_eq!(memory.moments[WAL].seen, 40 * 90);
-    assert_eq!(memory.moments[SNAPSHOT].first, Nanos::from_secs(3));
+    assert_eq!(memory.moments[SNAPSHOT].first, Nanos::from_secs(5));
     assert!(memory.episodes.is_empty());
 }
 

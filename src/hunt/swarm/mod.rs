@@ -704,7 +704,7 @@ mod tests {
         let (first, again) = (draw(&exhausted, true), draw(&exhausted, true));
         assert_eq!(
             first.crashes.as_deref(),
-            Some("set-full on 1 with kill+lose-unsynced")
+            Some("set-full on 1 in setup 1 with kill+lose-unsynced")
         );
         assert_eq!((rounds(&first), rounds(&again)), (8, 32));
         exhausted.extend(first.crashes);

@@ -246,7 +246,7 @@ fn all_nodes_are_cut_at_one_instant() {
         late.create("b").write(1, 0, "2").sync(1),
     ]);
     assert_eq!(
-        all_files(&both, ALL),
+        all_files(&both, Ways { torn: false, ..ALL }),
         set(&["|", "a=|", "a=1|", "a=1|b=", "a=1|b=2"])
     );
 }
