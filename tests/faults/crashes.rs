@@ -12,7 +12,7 @@ use crate::{
 fn run(shell: &Shell, flaw: &str, more: &str) -> Ended {
     write_adapter(shell, flaw);
     let line = format!(
-        "run flawed.yaml --lab 1 --set schedule.crashes.record=500ms --set run.settle=3s --rate 30/s --reads 0.2 {more}"
+        "run flawed.yaml --lab 1 --set schedule.crashes.record=500ms --set run.settle=3s --rate 30/s --set run.reads=0.2 {more}"
     );
     shell.judged(&Vec::from_iter(line.split_whitespace()))
 }
@@ -26,7 +26,7 @@ fn tally(shell: &Shell) -> Tally {
 fn a_store_that_syncs_passes_in_all_states_and_one_that_does_not_fails_in_one_that_repeats() {
     let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
-    run(&shell, "syncs", "--time 10m")
+    run(&shell, "syncs-and-repairs", "--time 10m")
         .code(0)
         .says("tried: all of them");
     let all = tally(&shell);
@@ -81,9 +81,12 @@ mod nightly {
             shell.schism(&Vec::from_iter(line.split(' ')))
         };
         let exhausted = "the crash states of register on 1 with kill+lose-unsynced";
-        hunt("syncs", "--budget 90s --jobs 1")
-            .code(0)
-            .says(exhausted);
+        hunt(
+            "syncs-and-repairs",
+            "--budget 90s --jobs 1 --schedule crashes",
+        )
+        .code(0)
+        .says(exhausted);
         let hunts = std::fs::read_dir(shell.path().join("runs/hunts")).expect("there are hunts");
         let record = hunts
             .flatten()

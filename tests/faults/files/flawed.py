@@ -1,7 +1,7 @@
 """A durable store of registers on one node, with one chosen flaw. Usage: flawed.py ADDRESS PORT DATA FLAW [NODES].
 
 With the FLAW `none`, the store survives the end of its process, and stops if it cannot write to its disk. With `syncs`, it also survives a
-power failure.
+power failure. With `syncs-and-repairs`, it survives a torn write too, and a power failure after a kill.
 """
 
 import ctypes
@@ -45,6 +45,10 @@ if restarted and flaw == "forgets-if-idle":
     if idle.exists():
         journal.write_text("")
     idle.touch()
+if flaw == "syncs-and-repairs":
+    with journal.open("r+b") as file:
+        file.truncate(file.read().partition(b"\0")[0].rfind(b"\n") + 1)
+        os.fsync(file.fileno())
 values = dict(json.loads(line) for line in journal.read_text().splitlines())
 # The node's memory outlives a power failure of its disk alone.
 acknowledged = pathlib.Path("/run/acknowledged")
