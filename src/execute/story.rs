@@ -123,8 +123,8 @@ impl Narrator<'_> {
         Ok(block_in_place(|| {
             let is_gone = |node: &_| has_changed && self.injector.look_at(node) == Life::Gone;
             let gone = watch.cluster.on_each(nodes, |node, _| Ok(is_gone(node)));
-            !gone.into_iter().flatten().any(|is_gone| is_gone)
-                && !(is_whole && watch.differs(self.enough))
+            let is_gone = gone.into_iter().flatten().any(|is_gone| is_gone);
+            !(is_gone || is_whole && watch.differs(self.enough))
         }))
     }
 

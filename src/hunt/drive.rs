@@ -431,7 +431,8 @@ impl<'a> Drive<'a> {
         let (began, budget) = (Instant::now(), self.terms.budget);
         let mut state = self.state();
         if self.is_over(&state) && task.tries > 0 {
-            return Ok(state.waiting.push(task));
+            state.waiting.push(task);
+            return Ok(());
         }
         let share = budget * self.terms.jobs.unwrap_or(1) / EXAMINING;
         let allowed = share.saturating_sub(state.examining).min(self.left());

@@ -46,6 +46,9 @@ struct Shared {
     usual: BTreeSet<String>,
 }
 
+/// The events that a generator has been told.
+type Past<O> = Arc<Mutex<Vec<(Context, Event<O>)>>>;
+
 /// The source of these calls.
 pub(crate) struct Quiet<O: Codec> {
     /// Returns the calls of the workload from their beginning.
@@ -54,7 +57,7 @@ pub(crate) struct Quiet<O: Codec> {
     changes: fn(&O::Call) -> bool,
     names: Vec<String>,
     /// What the workload's generator has been told so far.
-    past: Arc<Mutex<Vec<(Context, Event<O>)>>>,
+    past: Past<O>,
     shared: Arc<Mutex<Shared>>,
     has_read: bool,
     /// The number of steps with writes, by which the nodes take turns.
@@ -179,7 +182,7 @@ struct Writing<O: Codec> {
     not_before: Nanos,
     changes: fn(&O::Call) -> bool,
     names: Vec<String>,
-    past: Arc<Mutex<Vec<(Context, Event<O>)>>>,
+    past: Past<O>,
     shared: Arc<Mutex<Shared>>,
 }
 

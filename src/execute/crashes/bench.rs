@@ -31,6 +31,9 @@ const GLANCE: Duration = Duration::from_millis(50);
 /// The time for which a system is asked again if it says that something is lost.
 const SECOND_LOOK: Duration = Duration::from_millis(300);
 
+/// The name of a node, and an archive of each of its data directories.
+type Packed = (String, Vec<Vec<u8>>);
+
 /// A lab and its system.
 pub(super) struct Bench {
     pub(super) cluster: Cluster,
@@ -239,7 +242,7 @@ impl Residents {
     }
 
     /// Returns the archives of each node.
-    pub(super) fn pack(&mut self, most: u64) -> Result<Vec<(String, Vec<Vec<u8>>)>, Failure> {
+    pub(super) fn pack(&mut self, most: u64) -> Result<Vec<Packed>, Failure> {
         self.each(|it| Ok((it.node.name.clone(), it.link.pack(most)?)))
     }
 

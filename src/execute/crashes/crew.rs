@@ -141,7 +141,10 @@ pub(super) fn work(
     });
     match worked {
         // A violation is never masked by a later error.
-        Err(failure) if !board.lock().bugs.is_empty() => Ok(plan.ui.warn(&failure.message)),
+        Err(failure) if !board.lock().bugs.is_empty() => {
+            plan.ui.warn(&failure.message);
+            Ok(())
+        }
         worked => worked,
     }
 }

@@ -207,7 +207,7 @@ impl System for Postgres {
         let remove = async |node: &Node| {
             let connection = self.access.connect(node, To::Primary).await?;
             let removed = connection.value(&removal).await;
-            Ok(removed.map(drop).map_err(kit::ConnectError::from)?)
+            Ok(removed.map(drop)?)
         };
         let terms = ("drop the tables", Duration::from_secs(30));
         Some(kit::ask_first(&self.nodes, terms, remove))
