@@ -8,8 +8,8 @@ use std::{path::Path, sync::OnceLock};
 use adapter::AdapterFile;
 use control::Node;
 use kit::{
-    Attaching, ClientCertificate, Deployment, ErrorClass, Failings, Product, Release, Servers,
-    Service, Software,
+    Attaching, ClientCertificate, Deployment, ErrorClass, Failings, MoreOptions, Product, Release,
+    Servers, Service, Software,
 };
 use serde::de::DeserializeOwned;
 use serde_yaml::{Mapping, Value};
@@ -85,6 +85,7 @@ struct ErasedProduct {
     check: fn(&Mapping) -> Result<(), String>,
     default_options: Mapping,
     descriptions: &'static [(&'static str, &'static str)],
+    more: Option<MoreOptions>,
     run_defaults: &'static [(&'static str, &'static str)],
     safe: &'static str,
     client_options: &'static [&'static str],
@@ -112,6 +113,11 @@ impl RegisteredTarget {
     /// Describes a system that runs on the nodes of a cluster.
     pub(crate) fn of<P: Product>() -> Self {
         let mut default_options = defaults::<P::Options>();
+        if let Some(Ok(Value::Mapping(more))) =
+            P::MORE_OPTIONS.map(|it| serde_yaml::to_value((it.defaults)()))
+        {
+            default_options.extend(more);
+        }
         if P::SOFTWARE.is_some() {
             default_options.extend(defaults::<Deployment>());
         }
@@ -135,7 +141,7 @@ impl RegisteredTarget {
                         Release::new(software, read(options)?)?,
                         nodes,
                     ),
-                    None => P::service(read(options)?, nodes),
+                    None => P::service(read_own::<P>(options)?, nodes),
                 },
                 failings: |options, nodes| Ok(P::failings(&read_own::<P>(options)?, nodes)),
                 attaching: P::ATTACHES.then_some(P::ATTACHING),
@@ -158,10 +164,14 @@ impl RegisteredTarget {
                     if P::SOFTWARE.is_some() {
                         read::<Deployment>(options)?;
                     }
+                    if let Some(more) = P::MORE_OPTIONS {
+                        (more.check)(&as_json(options)?)?;
+                    }
                     read_own::<P>(options).map(drop)
                 },
                 default_options,
                 descriptions: P::OPTIONS,
+                more: P::MORE_OPTIONS,
                 run_defaults: P::DEFAULTS,
                 safe: P::SAFE,
                 client_options: P::CLIENT_OPTIONS,
@@ -215,12 +225,18 @@ impl RegisteredTarget {
     pub(crate) fn described(&self) -> Vec<(String, Value, &'static str)> {
         let nodes = [(NODES, "the number of nodes")];
         let own = self.product.as_ref().map_or(&[][..], |p| p.descriptions);
+        let more = self
+            .product
+            .as_ref()
+            .and_then(|p| p.more)
+            .map_or(&[][..], |it| it.about);
         let shared = self.software().map_or(&[][..], |_| Deployment::OPTIONS);
         let describe = |(name, default): (Value, Value)| {
             let name = name.as_str()?;
             let about = shared
                 .iter()
                 .chain(own)
+                .chain(more)
                 .chain(&nodes)
                 .find(|(known, _)| *known == name);
             let declared = self.file.and_then(|file| file.options().get(name));
@@ -272,7 +288,10 @@ impl RegisteredTarget {
         make: impl FnOnce(&Mapping) -> Result<Service, String>,
     ) -> Result<Service, Failure> {
         let own = self.own(options);
-        let told = |service: Service| Ok(service.failing((product.failings)(&own, nodes)?));
+        let told = |service: Service| {
+            service.chosen().set(as_json(&own)?);
+            Ok(service.failing((product.failings)(&own, nodes)?))
+        };
         make(&own).and_then(told).map_err(|why| self.refusal(&why))
     }
 
@@ -382,6 +401,10 @@ fn defaults<T: Default + serde::Serialize>() -> Mapping {
 
 fn read<T: DeserializeOwned>(options: &Mapping) -> Result<T, String> {
     serde_yaml::from_value(Value::Mapping(options.clone())).map_err(|e| e.to_string())
+}
+
+fn as_json(options: &Mapping) -> Result<serde_json::Value, String> {
+    serde_json::to_value(options).map_err(|e| e.to_string())
 }
 
 /// Reads the options that a product declares itself. Those of [`Deployment`] are left out, because the product may refuse them.

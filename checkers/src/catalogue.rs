@@ -14,6 +14,7 @@ mod nodes;
 mod registers;
 mod sessions;
 mod staleness;
+mod stores;
 
 use std::fmt::Write;
 
@@ -53,7 +54,7 @@ pub struct Doubt {
 /// A part of the catalogue: its heading, an introduction, and its rows.
 type Part = (&'static str, &'static str, Vec<Row>);
 
-fn parts() -> [Part; 9] {
+fn parts() -> [Part; 12] {
     let txn = Anomaly::ALL.map(|anomaly| {
         let entry = anomaly.entry();
         Row {
@@ -109,6 +110,22 @@ fn parts() -> [Part; 9] {
             "Lists with append and read, or registers with write and read. A level excludes an anomaly if it implies \
              one of the levels listed for that anomaly.",
             txn.into(),
+        ),
+        (
+            "Transactions with predicates",
+            "Rows that are inserted, updated and deleted, and read by ranges. They can show the anomalies above, too. \
+             `repeatable-read`, as Adya defines it, allows every cycle that needs a predicate.",
+            stores::predicates(),
+        ),
+        (
+            "Stores with revisions",
+            "Each answer is compared with the changes up to its revision.",
+            stores::revisions(),
+        ),
+        (
+            "Consumers",
+            "Messages that consumers hold, and may never acknowledge.",
+            stores::consumers(),
         ),
         (
             "Nodes",

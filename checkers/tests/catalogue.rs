@@ -126,6 +126,8 @@ fn every_code_of_a_checker_is_in_the_catalogue_and_the_other_way_round() {
     let dead: Vec<&String> = known
         .iter()
         .filter(|code| !used.contains(*code) && !txn.contains(&code.as_str()))
+        // The codes of phantoms come from the same table as their rows.
+        .filter(|code| !code.contains("-predicate"))
         .filter(|code| !schism_checkers::health::CODES.contains(&code.as_str()))
         .filter(|code| !schism_checkers::health::Intact::reports(&history::Reason::new(code)))
         .collect();

@@ -77,6 +77,27 @@ def txn(sql, key, steps):
     return steps
 
 
+# --- predicates
+@of("predicates")
+def prepare(sql, key, settings):
+    sql("CREATE TABLE IF NOT EXISTS entries (grp, id, total, amounts, PRIMARY KEY (grp, id))")
+    sql("CREATE INDEX IF NOT EXISTS totals ON entries (grp, total)")
+
+
+@of("predicates")
+def transact(sql, key, steps):
+    row, columns = "WHERE grp = ?1 AND id = ?2", "id, amounts"
+    statements = {
+        "insert": "INSERT INTO entries VALUES (?1, ?2, ?3, json_array(?3))",
+        "update": f"UPDATE entries SET total = total + ?3, amounts = json_insert(amounts, '$[#]', ?3) {row} RETURNING {columns}",
+        "delete": f"DELETE FROM entries {row} RETURNING {columns}",
+        "get": f"SELECT {columns} FROM entries {row}",
+        "range": f"SELECT {columns} FROM entries WHERE grp = ?1 AND id BETWEEN ?2 AND ?3",
+        "where": f"SELECT {columns} FROM entries WHERE grp = ?1 AND total BETWEEN ?2 AND ?3",
+    }
+    return [[[found[0], json.loads(found[1])] for found in sql(statements[name], *numbers)] for name, *numbers in steps]
+
+
 # --- set-full
 @of("set-full")
 def prepare(sql, key, settings):

@@ -15,8 +15,8 @@ use std::{
 use history::{
     Codec, Event, Nanos, Register, Txn, dsl, journal,
     ops::{
-        Bank, Consensus, Counter, Documents, Echo, Election, Guarded, Job, Log, Monotonic,
-        Protected, Queue, Rows, Set, Snapshot, UniqueIds,
+        Bank, Consensus, Counter, Deliveries, Documents, Echo, Election, Guarded, Job, Log,
+        Monotonic, Mvcc, Predicates, Protected, Queue, Rows, Set, Snapshot, UniqueIds,
     },
 };
 use serde_json::Value;
@@ -70,6 +70,9 @@ impl Ours {
             "monotonic" => drawn::<Monotonic>,
             "log" | "watch" => drawn::<Log>,
             "dirty-read" => drawn::<Documents>,
+            "predicates" => drawn::<Predicates>,
+            "revisions" => drawn::<Mvcc>,
+            "consumers" => drawn::<Deliveries>,
             other => panic!("add the workload {other} to this match"),
         };
         drawn(&self.drawing).unwrap_or_else(|e| panic!("{}: {e}", self.at.display()))

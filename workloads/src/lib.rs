@@ -6,6 +6,9 @@
 //! runs against a system: it only judges histories that other programs recorded.
 
 pub mod everywhere;
+mod excerpt;
+#[cfg(test)]
+mod flawed;
 #[cfg(test)]
 mod honest;
 mod keys;
@@ -76,6 +79,9 @@ workloads! {
     echo::Echoes,
     broadcast::Broadcasts,
     job::Jobs,
+    predicates::Tables,
+    revisions::Revisions,
+    consumers::Consumers,
 }
 
 pub use register::{RegisterWorkload, Values};

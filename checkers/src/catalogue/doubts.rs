@@ -191,6 +191,21 @@ pub(super) const DOUBTS: &[Doubt] = &[
         remedy: "check the errors of the transactions, or add reads to the workload",
     },
     Doubt {
+        code: "isolation/repeated-rows",
+        words: "a row was inserted twice, or got the same amount twice, so it is unknown which write was read",
+        remedy: "insert each row only once, and give its updates different amounts",
+    },
+    Doubt {
+        code: "revisions/nothing-read",
+        words: "no call found a key",
+        remedy: "check the errors of the calls",
+    },
+    Doubt {
+        code: "revisions/repeated-values",
+        words: "a value was put into a key more than once, so it is unknown which put was read",
+        remedy: "put each value into a key only once",
+    },
+    Doubt {
         code: "isolation/repeated-values",
         words: "some values were written to a key more than once, so it is unknown which write was read",
         remedy: "write each value to a key only once",

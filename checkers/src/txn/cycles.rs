@@ -51,6 +51,16 @@ const TIERS: [Tier; 3] = [Tier::Plain, Tier::Session, Tier::Realtime];
 /// Searches the whole graph. `steps` limits the work of each search in a component. `certain` returns whether a transaction was
 /// acknowledged as committed.
 pub(super) fn search(graph: &Graph, steps: u64, certain: impl Fn(u32) -> bool) -> Cycles {
+    search_through(graph, None, steps, certain)
+}
+
+/// Does the same, but with `through` it finds only the cycles that have an anti-dependency with that label.
+pub(super) fn search_through(
+    graph: &Graph,
+    through: Option<Label>,
+    steps: u64,
+    certain: impl Fn(u32) -> bool,
+) -> Cycles {
     let mut cycles = Cycles::default();
     let (component, count) = components(graph.with(u16::MAX));
     if count == graph.nodes() {
@@ -72,7 +82,10 @@ pub(super) fn search(graph: &Graph, steps: u64, certain: impl Fn(u32) -> bool) -
         let part = part(graph, &component, &nodes, &mut local);
         let mut found = Vec::new();
         for (t, tier) in TIERS.into_iter().enumerate() {
-            for kind in KINDS {
+            for kind in KINDS
+                .into_iter()
+                .filter(|kind| through.is_none() || *kind >= CycleKind::GSingle)
+            {
                 let implied = |other: &Cycle| match other.anomaly {
                     Anomaly::Cycle(k, t) => k <= kind && t <= tier,
                     _ => false,
@@ -81,7 +94,7 @@ pub(super) fn search(graph: &Graph, steps: u64, certain: impl Fn(u32) -> bool) -
                 if !always && found.iter().any(implied) {
                     continue;
                 }
-                let mut hunt = Hunt::new(&part, kind, t, steps);
+                let mut hunt = Hunt::new(&part, kind, t, steps).through(through);
                 let best = hunt.run();
                 if hunt.exhausted && best.is_none() {
                     cycles.undecided.push(Anomaly::Cycle(kind, tier));

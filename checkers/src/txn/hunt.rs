@@ -122,6 +122,8 @@ pub(super) struct Hunt<'g> {
     /// The labels that the other edges may have. Anti-dependencies are in `rw` instead.
     path: u16,
     rw: u16,
+    /// Whether a cycle of the last class needs a second anti-dependency right after the first edge.
+    adjacent: bool,
     /// For each state, the number of the last breadth-first search that visited it. A state is a node plus the flags `CAME_BY_RW`
     /// and `ENOUGH`.
     stamps: Vec<u32>,
@@ -154,11 +156,25 @@ impl<'g> Hunt<'g> {
             start,
             path,
             rw,
+            adjacent: true,
             stamps: Vec::new(),
             parents: Vec::new(),
             stamp: 0,
             steps,
             exhausted: false,
+        }
+    }
+
+    /// Starts only from the anti-dependencies with this label, if there is one. Such an edge may be anywhere in a cycle of the last
+    /// class, so that search then takes any cycle.
+    pub(super) fn through(self, label: Option<Label>) -> Self {
+        match label {
+            Some(label) => Self {
+                start: label.bit(),
+                adjacent: false,
+                ..self
+            },
+            None => self,
         }
     }
 
@@ -237,7 +253,9 @@ impl<'g> Hunt<'g> {
                 (rw && state & CAME_BY_RW == 0).then_some(ENOUGH | CAME_BY_RW)
             }
             // The second edge must be an anti-dependency, like the first. After that, all edges are allowed.
-            CycleKind::G2Item => (rw || path && state & ENOUGH != 0).then_some(ENOUGH),
+            CycleKind::G2Item => {
+                (rw || path && (state & ENOUGH != 0 || !self.adjacent)).then_some(ENOUGH)
+            }
         }
     }
 

@@ -23,7 +23,7 @@ use crate::{Budget, Cause, Checker, Evidence, Finding, Verdict};
 
 /// The divisor of the budget. The checker runs many searches, and each may use 1/`SHARE` of the whole budget. A typical search
 /// looks for one class of cycles in one component of the dependency graph.
-const SHARE: u64 = 50;
+pub(super) const SHARE: u64 = 50;
 /// The size of the largest history that is always judged at every level, counted in steps (reads and writes of transactions).
 /// Some levels need a search for an order of transactions. For a larger history, this search runs only if the expected level
 /// needs it.
@@ -152,10 +152,15 @@ impl Isolation {
             nodes += part.hubs;
         }
         let (sessions, (real_time, hubs)) = rayon::join(
-            || order::processes(table, &committed),
+            || order::processes(&table.processes, &committed),
             || match self.assumed.no_real_time {
                 true => (Vec::new(), 0),
-                false => order::realtime(table, &committed, nodes),
+                false => order::realtime(
+                    &table.invoked,
+                    |txn| table.committed_by(txn),
+                    &committed,
+                    nodes,
+                ),
             },
         );
         nodes += hubs;

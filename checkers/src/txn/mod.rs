@@ -13,7 +13,7 @@
 //! - `explain` describes the witness in words.
 //!
 //! [`Anomaly`] is the catalogue of anomalies, [`Level`] the lattice of isolation levels, and [`Isolation`] the checker.
-//! [`WithDeletes`] extends it to registers that are deleted.
+//! [`WithDeletes`] extends it to registers that are deleted. [`Phantoms`] judges transactions with predicates, with the same graph.
 //!
 //! **What is certain.** A transaction with the outcome `ok` committed, and a transaction with the outcome `fail` did not. If the
 //! outcome is unknown (`info`), the transaction counts as committed iff a committed transaction read one of its writes.
@@ -43,6 +43,7 @@ mod isolation;
 mod level;
 mod order;
 mod orders;
+mod predicates;
 mod project;
 mod register;
 mod scc;
@@ -66,5 +67,7 @@ pub use deletes::WithDeletes;
 pub use graph::{Edges, Graph, Label};
 pub use isolation::{Found, Isolation, Judgement};
 pub use level::Level;
+pub use predicates::Phantoms;
+pub(crate) use predicates::Shown;
 pub use project::project;
 pub use scc::components;

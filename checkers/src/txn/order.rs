@@ -11,16 +11,13 @@ use foldhash::fast::FixedState;
 use hashbrown::HashMap;
 use rayon::prelude::*;
 
-use super::{
-    graph::{Edge, Label},
-    table::{Fate, Table},
-};
+use super::graph::{Edge, Label};
 
 /// Returns an edge from each committed transaction to the next committed transaction of the same process. O(n).
-pub(super) fn processes(table: &Table<'_>, committed: &[bool]) -> Vec<Edge> {
-    let mut edges = Vec::with_capacity(table.len());
+pub(super) fn processes(processes: &[u32], committed: &[bool]) -> Vec<Edge> {
+    let mut edges = Vec::with_capacity(processes.len());
     let mut last: HashMap<u32, u32, FixedState> = HashMap::default();
-    for (to, process) in (0..).zip(&table.processes) {
+    for (to, process) in (0..).zip(processes) {
         if !committed[to as usize] {
             continue;
         }
@@ -35,21 +32,25 @@ pub(super) fn processes(table: &Table<'_>, committed: &[bool]) -> Vec<Edge> {
     edges
 }
 
-/// Returns the edges of real time, and how many hubs they use. The hubs are numbered from `first`. O(n log n).
-pub(super) fn realtime(table: &Table<'_>, committed: &[bool], first: u32) -> (Vec<Edge>, u32) {
-    let mut edges = Vec::with_capacity(3 * table.len());
+/// Returns the edges of real time, and how many hubs they use. The hubs are numbered from `first`. `invoked` has the event that began
+/// each transaction, and `ended` returns the one that reported its commit. O(n log n).
+pub(super) fn realtime(
+    invoked: &[u32],
+    ended: impl Fn(u32) -> Option<u32>,
+    committed: &[bool],
+    first: u32,
+) -> (Vec<Edge>, u32) {
+    let mut edges = Vec::with_capacity(3 * invoked.len());
     let label = Label::Realtime;
-    let ok = |txn: &u32| table.fate(*txn) == Fate::Ok;
-    let mut ends: Vec<(u32, u32)> = (0..table.len() as u32)
-        .filter(ok)
-        .filter_map(|txn| Some((table.committed_by(txn)?, txn)))
+    let mut ends: Vec<(u32, u32)> = (0..invoked.len() as u32)
+        .filter_map(|txn| Some((ended(txn)?, txn)))
         .collect();
     ends.par_sort_unstable();
     let mut ends = ends.into_iter().peekable();
     let mut hubs = 0;
     // Whether a transaction began since the last hub was created.
     let mut stale = true;
-    for (txn, invoked) in table.invoked.iter().enumerate() {
+    for (txn, invoked) in invoked.iter().enumerate() {
         if !committed[txn] {
             continue;
         }

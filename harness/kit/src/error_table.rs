@@ -26,6 +26,12 @@ pub const COMMON_CLASSES: [&str; 3] = [NO_CONNECTION, history::CORRUPT_VALUE, UN
 /// The class of an error that is in no row of the table.
 pub const UNLISTED: &str = "error";
 
+/// The class of a call about a message that the client no longer has. A target with a [`Consumer`](crate::Consumer) lists it.
+pub const NOT_HELD: ErrorClass = ErrorClass::new(
+    "not-held",
+    "the client no longer held the message, as after a new connection, so it sent nothing",
+);
+
 /// A row in the table of a database's errors: one error, and what it means for the failed call.
 #[derive(Debug)]
 pub struct ErrorRow<Kind> {

@@ -4,7 +4,8 @@ use control::Node;
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
-    Attaching, ClientCertificate, ErrorClass, Failings, Release, Servers, Service, Software,
+    Attaching, ClientCertificate, ErrorClass, Failings, MoreOptions, Release, Servers, Service,
+    Software,
 };
 
 /// A system that `schism run NAME` starts on the nodes of a cluster.
@@ -20,6 +21,9 @@ pub trait Product: Send + Sync + 'static {
 
     /// The name and description of each option, for the manual.
     const OPTIONS: &'static [(&'static str, &'static str)];
+
+    /// Further options, which reach the system and its clients through [`Service::choosing`].
+    const MORE_OPTIONS: Option<MoreOptions> = None;
 
     /// Every class of errors that the system's clients record, for `schism explain`. Use the classes of the target's
     /// [`ErrorTable`](crate::ErrorTable).

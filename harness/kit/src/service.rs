@@ -12,7 +12,7 @@ use control::{Node, System};
 use runner::{BoxFuture, Clients};
 use workloads::{Lacks, Workload};
 
-use crate::{Caveat, Failings, WorkloadClient};
+use crate::{Caveat, Chosen, Failings, WorkloadClient};
 
 /// A system with its clients.
 ///
@@ -30,6 +30,7 @@ pub struct Service {
     caveat_texts: Vec<String>,
     connects_within: Option<Duration>,
     failings: Failings,
+    chosen: Chosen,
 }
 
 /// Opens the clients of a system that serves several workloads with one type of client. See [`Service::serves_with`].
@@ -113,6 +114,7 @@ impl Service {
             caveat_texts: Vec::new(),
             connects_within: None,
             failings: Failings::default(),
+            chosen: Chosen::default(),
         }
     }
 
@@ -202,6 +204,18 @@ impl Service {
     pub fn connecting_within(mut self, time: Duration) -> Self {
         self.connects_within = Some(time);
         self
+    }
+
+    /// Names the place from which the system and the clients read [`Product::MORE_OPTIONS`](crate::Product::MORE_OPTIONS).
+    #[must_use]
+    pub fn choosing(mut self, chosen: &Chosen) -> Self {
+        self.chosen = chosen.clone();
+        self
+    }
+
+    /// Returns that place. Schism fills it in.
+    pub fn chosen(&self) -> &Chosen {
+        &self.chosen
     }
 
     /// Replaces the system, for example with a wrapper that adds behaviour to it.

@@ -3,7 +3,10 @@
 use nemesis::Kind;
 use serde_yaml::Value;
 use subject::exit::Failure;
-use workloads::{ListAppend, Logs, Queues, RwRegister, Sets, UniqueIds, Watches, Workload as _};
+use workloads::{
+    Consumers, ListAppend, Logs, Queues, Revisions, RwRegister, Sets, Tables, UniqueIds, Watches,
+    Workload as _,
+};
 
 use super::{Swarm, WORKLOAD, allows};
 use crate::{
@@ -35,15 +38,29 @@ fn weight(workload: &str, manner: Manner) -> f64 {
     match (workload, manner) {
         // Without faults, most bugs are in isolation, and lists show most about it.
         (ListAppend::NAME, Manner::Contention) => 20.0,
-        (RwRegister::NAME, Manner::Contention) => 3.0,
+        (Tables::NAME, Manner::Contention) => 15.0,
+        (RwRegister::NAME | Revisions::NAME | Consumers::NAME, Manner::Contention) => 3.0,
         (_, Manner::Contention) => 0.5,
         // In these, the reads after a crash show every write that was lost or made twice.
-        (ListAppend::NAME | Sets::NAME | Queues::NAME | Logs::NAME, Manner::Crashes) => 8.0,
-        (ListAppend::NAME | Sets::NAME, Manner::Story) => 8.0,
+        (
+            ListAppend::NAME | Sets::NAME | Queues::NAME | Logs::NAME | Revisions::NAME,
+            Manner::Crashes,
+        ) => 8.0,
+        (ListAppend::NAME | Sets::NAME | Revisions::NAME, Manner::Story) => 8.0,
+        // Each crash state would have to wait for the messages that were held.
+        (Consumers::NAME, Manner::Crashes) => 0.01,
         (_, Manner::Crashes | Manner::Story) => 1.0,
         // These follow the state of a node while it is replaced by a snapshot.
         (Watches::NAME | Logs::NAME | Queues::NAME, Manner::Behind) => 6.0,
-        (ListAppend::NAME | Watches::NAME | Queues::NAME, _) => 3.0,
+        (
+            ListAppend::NAME
+            | Watches::NAME
+            | Queues::NAME
+            | Tables::NAME
+            | Revisions::NAME
+            | Consumers::NAME,
+            _,
+        ) => 3.0,
         (Logs::NAME | Sets::NAME, _) => 1.5,
         (UniqueIds::NAME, _) => 0.5,
         _ => 1.0,
@@ -107,7 +124,14 @@ impl Swarm {
         let config = layers.config()?;
         let name = config.workload.0;
         // Calls without a result make some checks slow, and a watch or a poll needs its connection for longer.
-        let bears = [ListAppend::NAME, RwRegister::NAME, Sets::NAME].contains(&name);
+        let bears = [
+            ListAppend::NAME,
+            RwRegister::NAME,
+            Sets::NAME,
+            Tables::NAME,
+            Revisions::NAME,
+        ]
+        .contains(&name);
         let stalls = |kind: &Kind| matches!(kind, Kind::Pause | Kind::Disk);
         let stalls = config.faults.kinds().iter().any(stalls);
         if stalls && bears && deck.weighted("impatient", &[(true, 2.0), (false, 1.0)]) == Some(true)

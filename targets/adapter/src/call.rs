@@ -55,7 +55,7 @@ impl Call {
         let reads = |step: &Value| step.get(0) == Some(&json!("r"));
         match self.f {
             "read" | "strong-read" | "refresh" | "learn" | "leader" | "poll" | "assign"
-            | "subscribe" => true,
+            | "subscribe" | "range" | "follow" | "fetch" => true,
             "txn" => self.value.as_array().is_some_and(|s| s.iter().all(reads)),
             _ => false,
         }
@@ -72,8 +72,12 @@ impl Call {
 
     /// Returns whether a successful answer contains a value, and not only the fact that the call happened.
     pub(crate) fn tells(&self) -> bool {
-        const TELL: [&str; 6] = ["generate", "dequeue", "drain", "txn", "send", "propose"];
-        self.only_reads() || TELL.contains(&self.f)
+        const TELL: [&str; 7] = [
+            "generate", "dequeue", "drain", "txn", "send", "propose", "transact",
+        ];
+        self.only_reads()
+            || TELL.contains(&self.f)
+            || history::ops::Mvcc::FUNCTIONS.contains(&self.f)
     }
 }
 

@@ -8,7 +8,9 @@ use serde_json::{Value, json};
 use crate::{call::Call, errors::STRANGE};
 
 /// The functions that return values which clients have stored.
-const STORED: [&str; 8] = [
+const STORED: [&str; 10] = [
+    "transact",
+    "fetch",
     "read",
     "strong-read",
     "txn",

@@ -33,7 +33,11 @@ use crate::{
 };
 
 /// The functions whose answers contain no value. Such an answer says no more than whether the call happened.
-const SILENT: [&str; 10] = [
+const SILENT: [&str; 14] = [
+    "publish",
+    "ack",
+    "nack",
+    "reconnect",
     "write",
     "write-unfenced",
     "cas",

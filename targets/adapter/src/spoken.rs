@@ -15,7 +15,11 @@ use crate::{
 };
 
 /// The functions that a database may lack, by workload. If the database lacks one of them, the run never calls it.
-const OPTIONAL: [(&str, &[&str]); 5] = [
+const OPTIONAL: [(&str, &[&str]); 6] = [
+    (
+        "revisions",
+        &["commit-if", "compact", "grant", "revoke", "follow"],
+    ),
     ("register", &["cas"]),
     // Without a function `drain`, clients dequeue until the queue is empty.
     ("queue", &["drain"]),

@@ -8,7 +8,7 @@ use kit::{AsClient, Service, Target};
 use tokio::{net::TcpStream, time::timeout};
 use workloads::{
     Banks, Broadcasts, Counters, Elections, ListAppend, Locks, Logs, Queues, Registers, RwRegister,
-    Sets, UniqueIds,
+    Sets, Tables, UniqueIds,
 };
 
 use crate::{
@@ -57,6 +57,7 @@ impl Embedded {
                 .promising::<Registers>("sequential-keys")
                 .promising::<ListAppend>("strong-session-serializable")
                 .promising::<RwRegister>("strong-session-serializable")
+                .promising::<Tables>("strong-session-serializable")
                 .promising::<Sets>("eventual")
                 .promising::<Counters>("eventual"),
             Mode::Primary {
@@ -91,6 +92,7 @@ fn reading(service: Service, reads: Reads) -> Service {
             .promising::<Registers>("monotonic-reads")
             .promising::<ListAppend>("serializable")
             .promising::<RwRegister>("serializable")
+            .promising::<Tables>("serializable")
             .promising::<Sets>("eventual")
             .promising::<Counters>("eventual"),
     }
@@ -103,6 +105,8 @@ impl EmbeddedTarget {
     /// store with a single copy of the data.
     fn serves_commands(&self, service: Service) -> Service {
         self.serves_transactions(service)
+            .serves::<Tables, _, _>(self.opens::<Client>())
+            .promising::<Tables>("strict-serializable")
             .serves::<Sets, _, _>(self.opens::<Client>())
             .promising::<Sets>("linearizable")
             .serves::<Counters, _, _>(self.opens::<Client>())

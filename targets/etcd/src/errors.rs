@@ -9,6 +9,7 @@ use Refusal::{
     BadLogin, BadRequest, LeaseNotFound, NoLeader, NoSpace, NoUser, Other, PermissionDenied,
     ProposalDropped, StaleToken, TimedOut, TooLarge, TooManyRequests,
 };
+use history::ops::MvccRefusal;
 use kit::{
     CORRUPT_VALUE, Certainty, ConnectError, ErrorClass, ErrorRow, ErrorTable, NO_CONNECTION,
     http::{CONNECTION_LOST, STRANGE_ANSWER},
@@ -223,6 +224,21 @@ impl GatewayError {
     /// Returns whether the error says that a lease has ended.
     pub(crate) fn is_lease_not_found(&self) -> bool {
         self.is(LeaseNotFound)
+    }
+
+    /// Returns the reason, if etcd has refused a request for what it asks of the store.
+    pub(crate) fn refusal(&self) -> Option<MvccRefusal> {
+        let Self::Refused { message, .. } = self else {
+            return None;
+        };
+        match message.as_str() {
+            "etcdserver: mvcc: required revision has been compacted" => {
+                Some(MvccRefusal::Compacted)
+            }
+            "etcdserver: mvcc: required revision is a future revision" => Some(MvccRefusal::Future),
+            "etcdserver: duplicate key given in txn request" => Some(MvccRefusal::Twice),
+            _ => self.is_lease_not_found().then_some(MvccRefusal::NoLease),
+        }
     }
 
     /// Returns whether the error says that the client must log in again.

@@ -22,11 +22,13 @@ mod product;
 mod registers;
 mod replicas;
 mod requests;
+mod revisions;
 mod security;
 mod set;
 mod software;
 mod stream;
 mod system;
+mod tables;
 mod transactions;
 mod watch;
 

@@ -8,7 +8,9 @@ use kit::{
     caveat::STALENESS,
 };
 use serde::{Deserialize, Serialize};
-use workloads::{Elections, ListAppend, Locks, Registers, RwRegister, Sets, Watches};
+use workloads::{
+    Elections, ListAppend, Locks, Registers, Revisions, RwRegister, Sets, Tables, Watches,
+};
 
 use crate::{
     CLIENT_PORT, Etcd,
@@ -34,7 +36,7 @@ pub struct Options {
     pub snapshot_count: Option<u64>,
     /// Whether watchers ask for progress. By default, they ask only versions of etcd whose answers have no known bug.
     pub progress: Option<bool>,
-    /// Whether the watch workload compacts etcd's history. By default, it compacts only members that schism has started.
+    /// Whether the workloads `watch` and `revisions` compact etcd's history. By default, they compact only members that schism has started.
     pub compact: Option<bool>,
 }
 
@@ -62,7 +64,7 @@ impl kit::Product for Product {
         ),
         (
             "compact",
-            "whether the watch workload compacts; by default only members that schism starts",
+            "whether the workloads watch and revisions compact; by default only members that schism starts",
         ),
     ];
 
@@ -151,6 +153,8 @@ fn serving(system: impl System + 'static, mut access: Access, options: Options) 
         .serves_with::<Locks>(&clients)
         .serves_with::<Elections>(&clients)
         .serves_with::<Watches>(&clients)
+        .serves_with::<Tables>(&clients)
+        .serves_with::<Revisions>(&clients)
         // After a pause, a client may believe that it still holds a lock, although its lease has expired. Fencing tokens keep
         // that client from writing.
         .promising::<Locks>("fenced");
@@ -160,6 +164,7 @@ fn serving(system: impl System + 'static, mut access: Access, options: Options) 
         false => service
             .promising::<ListAppend>("strict-serializable")
             .promising::<RwRegister>("strict-serializable")
+            .promising::<Tables>("strict-serializable")
             .promising::<Sets>("linearizable"),
         true => service
             .promising::<ListAppend>("serializable")

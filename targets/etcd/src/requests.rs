@@ -6,6 +6,8 @@ use serde_json::{Value, json};
 
 use crate::errors::GatewayError;
 
+const DELETE: &str = "request_delete_range";
+
 /// A key with its value.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct Entry {
@@ -54,6 +56,22 @@ pub(crate) fn with_prefix(prefix: &str) -> Value {
     json!({ "key": encoded(prefix), "range_end": STANDARD.encode(end) })
 }
 
+/// Builds the range of the keys from `first` to `last`.
+pub(crate) fn between(first: &str, last: &str) -> Value {
+    json!({ "key": encoded(first), "range_end": encoded(&format!("{last}\0")) })
+}
+
+/// Builds the step of a transaction that deletes a range.
+pub(crate) fn delete(range: Value) -> Value {
+    json!({ DELETE: range })
+}
+
+/// Builds the condition that no key in a range was put after a revision.
+pub(crate) fn has_no_change_after(range: &Value, revision: i64) -> Value {
+    let next = (revision + 1).to_string();
+    json!({ "key": range["key"], "range_end": range["range_end"], "target": "MOD", "result": "LESS", "mod_revision": next })
+}
+
 /// Builds a request that reads all keys with a prefix.
 pub(crate) fn get_all(prefix: &str, serializable: bool) -> Value {
     let mut asked = with_prefix(prefix);
@@ -98,8 +116,9 @@ pub(crate) fn is_unchanged(key: &str, revision: i64) -> Value {
 
 /// Builds a transaction that runs `then` if all conditions hold, and `otherwise` if not.
 pub(crate) fn txn(conditions: &[Value], then: &[Value], otherwise: &[Value]) -> Value {
-    // Only a put has a value. All other requests are reads.
+    // Only a put has a value, and a delete has its name already. All other requests are reads.
     let named = |request: &Value| match request.get("value") {
+        None if request.get(DELETE).is_some() => request.clone(),
         Some(_) => json!({ "request_put": request }),
         None => json!({ "request_range": request }),
     };

@@ -88,6 +88,11 @@ impl Watcher {
         watcher
     }
 
+    /// Returns whether the run may compact.
+    pub(crate) fn may_compact(&self) -> bool {
+        self.settings.compactor.is_some()
+    }
+
     /// Notes that the client needs nothing of a log up to this revision.
     fn passed(&mut self, log: &Key, revision: i64) {
         let next = self.next.entry(log.clone()).or_default();
@@ -331,7 +336,7 @@ impl EtcdClient {
 }
 
 /// Returns the error in a message of a stream. The name of the field with the code depends on the version of etcd.
-fn refusal(message: &Value) -> GatewayError {
+pub(crate) fn refusal(message: &Value) -> GatewayError {
     let error = &message["error"];
     let code = error["grpc_code"].as_i64().or(error["code"].as_i64());
     match (code, error["message"].as_str()) {

@@ -42,6 +42,7 @@ pub(crate) const UNSUPPORTED: ErrorClass = ErrorClass::new(
 
 /// Every class of errors that the clients record.
 pub(crate) const CLASSES: &[ErrorClass] = &[
+    kit::NOT_HELD,
     IN_FLIGHT,
     NO_ANSWER,
     NO_OFFSET,

@@ -6,7 +6,7 @@ use control::{Node, System};
 use kit::{
     Attached, Attaching, Caveat, ClientCertificate, Deployment, Release, Servers, Service, Software,
 };
-use workloads::{Logs, Queues, Sets, UniqueIds};
+use workloads::{Consumers, Logs, Queues, Sets, UniqueIds};
 
 use crate::{
     Acks, Isolation, Kafka, Mechanism, Options, attached::RunningServers, caveats, client::Clients,
@@ -192,12 +192,21 @@ impl kit::Product for Product {
 /// Returns the service for a system. The options in `clients` decide which workloads the service offers.
 fn serving(system: impl System + 'static, clients: Clients, caveats: Vec<Caveat>) -> Service {
     let acks = clients.options.acks;
-    let log = clients.clone();
+    let (log, consumers) = (clients.clone(), clients.clone());
+    let consume = move |node| {
+        let opening = consumers.clone().open(node);
+        async {
+            opening
+                .await
+                .map(|kit::AsClient(client)| kit::Holding::new(client))
+        }
+    };
     let open = move |node| clients.clone().open(node);
     let service = Service::new(system)
         .connecting_within(CONNECTS)
         .serves::<Logs, _, _>(move |node| log.clone().open_log(node))
         .serves::<Queues, _, _>(open.clone())
+        .serves::<Consumers, _, _>(consume)
         .serves::<Sets, _, _>(open.clone());
     let service = caveats.into_iter().fold(service, Service::explaining);
     match acks {

@@ -1,4 +1,4 @@
-//! The queue workload on Kafka, with one topic for each queue. All clients belong to one share group, and divide the messages
+//! The workloads `queue` and `consumers` on Kafka, with one topic for each queue. All clients belong to one share group, and divide the messages
 //! among themselves. The server gives each message to one client at a time, and delivers it again if that client does not
 //! acknowledge it.
 
@@ -7,9 +7,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use kit::{CallError, Key, Queue};
+use kit::{CallError, Consumer, Key, Queue};
 use krafka::{
-    Kafka as Connection, KrafkaError,
+    ConsumerRecord, Kafka as Connection, KrafkaError,
     admin::{
         AdminClient, ConfigOp, ConfigResource, DescribeShareGroupOffsetsOptions,
         IncrementalAlterConfigsOptions,
@@ -65,16 +65,16 @@ pub(crate) async fn configure(
     }
 }
 
-/// The consumers of this client in the group, one for each queue.
+/// The consumers of this client in the group, one for each queue, each with the messages of its last fetch.
 #[derive(Default)]
-pub(crate) struct Queues(BTreeMap<Key, ShareConsumer>);
+pub(crate) struct Queues(BTreeMap<Key, (ShareConsumer, Vec<ConsumerRecord>)>);
 
 impl Drop for Queues {
     /// Leaves the group. Otherwise the group would keep waiting for this client to acknowledge the messages that it has taken.
     fn drop(&mut self) {
         let consumers = std::mem::take(&mut self.0);
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
-            for consumer in consumers.into_values() {
+            for (consumer, _) in consumers.into_values() {
                 runtime.spawn(async move { consumer.close().await });
             }
         }
@@ -97,7 +97,7 @@ impl Queue for KafkaClient {
                 ended => break ended,
             }
         };
-        for consumer in std::mem::take(&mut self.queues.0).into_values() {
+        for (consumer, _) in std::mem::take(&mut self.queues.0).into_values() {
             consumer.close().await.map_err(|e| of_read(&e))?;
         }
         taken.map(drop)
@@ -119,10 +119,10 @@ impl Queue for KafkaClient {
         while began.elapsed() < PATIENCE {
             let taken = match self
                 .queues
-                .consumer(&self.connection, &group, queue, &topic)
+                .consumer(&self.connection, &group, (queue, &topic), 1)
                 .await
             {
-                Ok(consumer) => take(consumer).await,
+                Ok((consumer, _)) => take(consumer).await,
                 Err(error) => Err(of_read(&error)),
             };
             if taken.is_err() {
@@ -137,6 +137,54 @@ impl Queue for KafkaClient {
         }
         let why = "the remaining messages were given to other clients, which have not acknowledged them yet";
         Err(CallError::unsent(IN_FLIGHT.name, why))
+    }
+}
+
+impl Consumer for KafkaClient {
+    /// The offset of the message.
+    type Receipt = i64;
+
+    /// A share consumer may poll only once it has settled all its messages, so it first gives back those that it still holds. It keeps
+    /// the size of its first fetch.
+    async fn fetch(&mut self, queue: &Key, most: u32) -> Result<Vec<(i64, i64)>, CallError> {
+        let topic = self.topic(format_args!("queue-{queue}"));
+        self.ensure(&topic).await?;
+        let polled = async {
+            let (consumer, held) = self
+                .queues
+                .consumer(&self.connection, &self.clients.space, (queue, &topic), most)
+                .await?;
+            held.drain(..)
+                .try_for_each(|record| consumer.release(&record))?;
+            *held = consumer.poll(WAIT).await?;
+            Ok(held
+                .iter()
+                .map(|record| Ok((number(record)?, record.offset)))
+                .collect())
+        };
+        let polled: Result<_, KrafkaError> = polled.await;
+        polled
+            .inspect_err(|_| drop(self.queues.0.remove(queue)))
+            .map_err(|e| of_read(&e))?
+    }
+
+    async fn settle(&mut self, queue: &Key, offset: i64, is_done: bool) -> Result<(), CallError> {
+        let held = self.queues.0.get_mut(queue).and_then(|(consumer, held)| {
+            let at = held.iter().position(|record| record.offset == offset)?;
+            Some((&*consumer, held.remove(at)))
+        });
+        let (consumer, record) = held.ok_or_else(|| {
+            CallError::unsent(
+                kit::NOT_HELD.name,
+                "a later fetch has given the message back",
+            )
+        })?;
+        settle(consumer, &record, is_done).await
+    }
+
+    async fn reconnect(&mut self) -> Result<(), String> {
+        self.queues = Queues::default();
+        Ok(())
     }
 }
 
@@ -164,22 +212,22 @@ impl Queues {
         &mut self,
         connection: &Connection,
         group: &str,
-        queue: &Key,
-        topic: &str,
-    ) -> Result<&ShareConsumer, KrafkaError> {
+        (queue, topic): (&Key, &str),
+        batch: u32,
+    ) -> Result<&mut (ShareConsumer, Vec<ConsumerRecord>), KrafkaError> {
         if !self.0.contains_key(queue) {
             let builder = connection
                 .share_consumer(group)
                 .acknowledgement_mode(AcknowledgementMode::Explicit)
                 .acquire_mode(AcquireMode::RecordLimit)
-                .max_poll_records(1)
+                .max_poll_records(batch as _)
                 .fetch_max_wait(HELD)
                 .metrics_push(false);
             let consumer = builder.build().await?;
             consumer.subscribe([topic]).await?;
-            self.0.insert(queue.clone(), consumer);
+            self.0.insert(queue.clone(), (consumer, Vec::new()));
         }
-        Ok(&self.0[queue])
+        Ok(self.0.get_mut(queue).expect("inserted above"))
     }
 }
 
@@ -190,11 +238,25 @@ async fn take(consumer: &ShareConsumer) -> Result<Option<i64>, CallError> {
         return Ok(None);
     };
     let message = number(record)?;
-    consumer.ack(record).map_err(|e| unsent(&e))?;
+    settle(consumer, record, true).await.map(|()| Some(message))
+}
+
+/// Acknowledges a message or gives it back, and waits for the server's answer.
+async fn settle(
+    consumer: &ShareConsumer,
+    record: &ConsumerRecord,
+    is_done: bool,
+) -> Result<(), CallError> {
+    if is_done {
+        consumer.ack(record)
+    } else {
+        consumer.release(record)
+    }
+    .map_err(|e| unsent(&e))?;
     let committed = consumer.commit().await.map_err(|e| of_change(&e))?;
     let queue = TopicPartition::new(&*record.topic, record.partition);
     match committed.get(&queue) {
-        Some(Ok(())) => Ok(Some(message)),
+        Some(Ok(())) => Ok(()),
         Some(Err(error)) => Err(of_change(error)),
         None => Err(because(
             Why::Unacknowledged,

@@ -3,4 +3,4 @@
 - nodes: [1, 3]
   options: { acks: [all], transactions: [false, true] }
   without: [lose-unsynced]
-  since: { queue: "4.2" }
+  since: { queue: "4.2", consumers: "4.2" }

@@ -123,7 +123,7 @@ pub(crate) fn all(options: &Options, settings: &Settings) -> Vec<Caveat> {
     if options.isolation == Isolation::RepeatableRead && settings.snapshot_isolation.is_none() {
         let text = "schism could not read the server's settings: if innodb_snapshot_isolation is on, the server promises snapshot \
                     isolation, which allows write skew";
-        add(text, &[&["G2-item*"]], &[]);
+        add(text, &[&["G2-item*", "G2-predicate*"]], &[]);
     }
     // With a binary log, a commit is on the disk before InnoDB shows it.
     if !settings.binary_log && settings.tidb.is_none() {

@@ -19,20 +19,21 @@ tell() { printf '%s\n' "$1" | sed "s/^/$schism_tells/"; }
 
 const OPTIMIZE: &str = r#"each "SELECT CONCAT('OPTIMIZE TABLE ~.', name, ';') FROM tables""#;
 
-/// Adds one of three spare columns to each table, at the front or at the end, or drops it if it is there. The server chooses the
-/// algorithm. The clients name the columns that they use.
+/// Adds one of three spare columns to each table, at any position, or drops it if it is there. The tables of transactions begin with two
+/// of them. The server chooses the algorithm. The clients name the columns that they use.
 const COLUMN: &str = r#"
 spare=spare$(($(od -An -N1 -tu1 /dev/urandom) % 3))
 each "SELECT CONCAT('ALTER TABLE ~.', name, IF(
   EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = '~' AND table_name = name AND column_name = '$spare'),
-  ' DROP COLUMN $spare', CONCAT(' ADD COLUMN $spare INT NOT NULL DEFAULT 7', IF(RAND() < 0.5, ' FIRST', ''))), ';') FROM tables"
+  ' DROP COLUMN $spare', CONCAT(' ADD COLUMN $spare INT NOT NULL DEFAULT 7', IF(RAND() < 0.3, ' FIRST', (SELECT CONCAT(' AFTER ', column_name)
+  FROM information_schema.columns WHERE table_schema = '~' AND table_name = name ORDER BY RAND() LIMIT 1)))), ';') FROM tables"
 "#;
 
 /// Adds an index over the clients' numeric columns to each table, or drops it if it is there.
 const INDEX: &str = r#"
 each "SELECT CONCAT('ALTER TABLE ~.', name, IF(
   EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = '~' AND table_name = name AND index_name = 'spare'),
-  ' DROP INDEX spare', CONCAT(' ADD INDEX spare (', (SELECT GROUP_CONCAT(column_name ORDER BY ordinal_position DESC)
+  ' DROP INDEX spare', CONCAT(' ADD INDEX spare (', (SELECT GROUP_CONCAT(column_name ORDER BY RAND())
   FROM information_schema.columns WHERE table_schema = '~' AND table_name = name AND data_type = 'bigint'), ')')), ';') FROM tables"
 "#;
 

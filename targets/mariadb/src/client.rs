@@ -5,7 +5,10 @@
 
 use std::sync::Arc;
 
-use kit::{AsClient, CallError, Certainty, Connector, Key, NO_CONNECTION, Node, Session};
+use kit::{
+    AsClient, CallError, Certainty, Chosen, Connector, Key, NO_CONNECTION, Node, Session,
+    sql::{Dialect, Made, Style},
+};
 use mysql_async::{
     Conn, Error, FromRowError, Row, Value,
     prelude::{FromRow, Queryable as _},
@@ -14,7 +17,7 @@ use mysql_async::{
 use crate::{
     Options,
     connection::Access,
-    errors::{BAD_KEY, READ_ONLY, UNREADY, before_commit, of_commit},
+    errors::{BAD_KEY, READ_ONLY, UNREADY, before_commit, of_commit, words},
     route::Route,
 };
 
@@ -26,6 +29,7 @@ pub(crate) struct Clients {
     /// The database that holds all tables.
     space: Arc<str>,
     route: Route,
+    pub(crate) style: Chosen,
 }
 
 impl Clients {
@@ -35,6 +39,7 @@ impl Clients {
             options: Arc::new(options.clone()),
             space: space.into(),
             route,
+            style: Chosen::default(),
         }
     }
 }
@@ -44,6 +49,8 @@ pub struct MariadbClient {
     pub(crate) options: Arc<Options>,
     /// The name of the workload.
     pub(crate) workload: &'static str,
+    pub(crate) style: Style,
+    pub(crate) made: Made,
     space: Arc<str>,
     /// The connection, or `None` after a `COMMIT` or `ROLLBACK` has failed. The transaction may then still be open. If the
     /// connection were used again, the next transaction would also commit the changes of the failed one.
@@ -63,8 +70,18 @@ impl Connector for Clients {
         node: Node,
     ) -> Result<AsClient<MariadbClient>, String> {
         let connection = self.route.connect(&self.access, &node).await?;
+        let mut connection = self.access.session(connection, &self.options).await?;
+        let style: Style = self.style.get();
+        if let Some(planning) = style.planning(Dialect::Mysql) {
+            connection
+                .query_drop(planning)
+                .await
+                .map_err(|e| format!("{planning}: {}", words(&e)))?;
+        }
         Ok(AsClient(MariadbClient {
-            connection: Some(self.access.session(connection, &self.options).await?),
+            connection: Some(connection),
+            style,
+            made: Made::default(),
             follows_primary: matches!(self.route, Route::Primary(_)),
             options: self.options,
             workload,

@@ -32,6 +32,7 @@ mod settings;
 mod snapshot;
 mod software;
 mod system;
+mod tables;
 mod tls;
 mod transactions;
 mod unique_ids;

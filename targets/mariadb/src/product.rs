@@ -3,9 +3,11 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{Attaching, ClientCertificate, Release, Servers, Service, Software};
+use kit::{
+    Attaching, ClientCertificate, MoreOptions, Release, Servers, Service, Software, sql::Style,
+};
 use workloads::{
-    Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Snapshots, UniqueIds,
+    Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Snapshots, Tables, UniqueIds,
     WriteSkew,
 };
 
@@ -60,6 +62,7 @@ impl kit::Product for Product {
     const ABOUT: &'static str =
         "MariaDB, alone or as a Galera cluster, over SSH; or a running server: --at HOST:PORT";
 
+    const MORE_OPTIONS: Option<MoreOptions> = Some(Style::OPTIONS);
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
@@ -179,6 +182,9 @@ pub(crate) fn serving(
     let level = promise(options.isolation, settings);
     let service = Service::new(system)
         .connecting_within(CONNECTED)
+        .choosing(&clients.style)
+        .serves_with::<Tables>(clients)
+        .promising::<Tables>(level)
         .serves_with::<Registers>(clients)
         .serves_with::<ListAppend>(clients)
         .promising::<ListAppend>(level)

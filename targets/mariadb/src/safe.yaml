@@ -8,6 +8,20 @@
   weight: 2
 - nodes: [1]
   options: { isolation: [read-committed], writes: [upsert] }
-  workloads: [list-append, rw-register, counter, set-full, queue]
+  workloads: [list-append, rw-register, predicates, counter, set-full, queue]
 - nodes: [3]
   options: { isolation: [serializable], sync_wait: [true] }
+# What applications vary.
+- nodes: [1]
+  options:
+    isolation: [serializable]
+    snapshot_isolation: [false, true]
+    generated_keys: [false, true]
+    new_tables: [false, true]
+    foreign_keys: [false, true]
+    subtransactions: [false, true]
+    plan: [auto, index, bitmap, sequential]
+    locking: [none, share, update]
+    upsert: [usual, on-conflict, ignore, merge]
+  workloads: [predicates, list-append]
+  weight: 4

@@ -2,7 +2,10 @@
 //! numbers, as in Jepsen's tests. In the SQL statements, `~` stands for the database's name.
 
 use history::{Seen, TxnOp, TxnReturn, TxnStep};
-use kit::{CallError, Transactions};
+use kit::{
+    CallError, Transactions,
+    sql::{Dialect, Upsert},
+};
 use workloads::{ListAppend, Workload as _};
 
 use crate::{
@@ -20,8 +23,8 @@ enum Read {
 impl Transactions for MariadbClient {
     async fn create(&mut self) -> Result<(), CallError> {
         self.make(&[
-            "CREATE TABLE IF NOT EXISTS ~.lists (id BIGINT PRIMARY KEY, val LONGTEXT NOT NULL)",
-            "CREATE TABLE IF NOT EXISTS ~.cells (id BIGINT PRIMARY KEY, val BIGINT NOT NULL)",
+            "CREATE TABLE IF NOT EXISTS ~.lists (spare0 INT DEFAULT 7, id BIGINT PRIMARY KEY, spare1 INT DEFAULT 7, val LONGTEXT NOT NULL)",
+            "CREATE TABLE IF NOT EXISTS ~.cells (spare0 INT DEFAULT 7, id BIGINT PRIMARY KEY, spare1 INT DEFAULT 7, val BIGINT NOT NULL)",
         ])
         .await
     }
@@ -43,49 +46,81 @@ impl MariadbClient {
     async fn run(&mut self, steps: &[TxnStep]) -> Result<Vec<Read>, CallError> {
         let has_lists = self.workload == ListAppend::NAME;
         let mut reads = Vec::new();
-        for step in steps {
+        for (position, step) in steps.iter().enumerate() {
             let id = id(&step.key)?;
             match step.op {
-                TxnOp::Read if has_lists => reads.push(match self.list(id).await? {
+                TxnOp::Read if has_lists => reads.push(match self.list(id, position).await? {
                     Some(text) => Read::List(elements(id, &text)?),
                     None => Read::Nothing,
                 }),
                 TxnOp::Read => {
-                    let read = format!("SELECT val FROM ~.cells WHERE id = {id}");
+                    let read = self.read("cells", id, position);
                     let value = self.rows(&read).await?.first().copied();
                     reads.push(value.map_or(Read::Nothing, Read::Value));
                 }
                 TxnOp::Append(value) => self.append(id, value).await?,
+                TxnOp::Write(value) if self.style.upsert == Upsert::Merge => {
+                    self.step(&format!(
+                        "REPLACE INTO ~.cells (id, val) VALUES ({id}, {value})"
+                    ))
+                    .await?;
+                }
                 TxnOp::Write(value) => {
-                    let write = format!(
-                        "INSERT INTO ~.cells (id, val) VALUES ({id}, {value}) ON DUPLICATE KEY UPDATE val = {value}"
-                    );
-                    self.step(&write).await?;
+                    self.upsert("cells", (id, value), &value.to_string())
+                        .await?
                 }
             }
         }
         Ok(reads)
     }
 
-    async fn list(&mut self, id: i64) -> Result<Option<String>, CallError> {
-        let read = format!("SELECT val FROM ~.lists WHERE id = {id}");
-        Ok(self.rows(&read).await?.pop())
+    /// Returns the statement of a read, which is the step at this position.
+    fn read(&self, table: &str, id: i64, position: usize) -> String {
+        let (hint, lock) = (
+            self.style.hint(Dialect::Mysql, "PRIMARY"),
+            self.style.lock(Dialect::Mysql, position),
+        );
+        format!("SELECT val FROM ~.{table}{hint} WHERE id = {id}{lock}")
+    }
+
+    async fn list(&mut self, id: i64, position: usize) -> Result<Option<String>, CallError> {
+        Ok(self.rows(&self.read("lists", id, position)).await?.pop())
+    }
+
+    /// Inserts a row, or gives it the value `new` if it exists.
+    async fn upsert(
+        &mut self,
+        table: &str,
+        (id, value): (i64, i64),
+        new: &str,
+    ) -> Result<(), CallError> {
+        let into = format!("INTO ~.{table} (id, val) VALUES ({id}, '{value}')");
+        let form = self.style.upsert;
+        let upsert = match form {
+            Upsert::Ignore if self.step(&format!("INSERT IGNORE {into}")).await? > 0 => {
+                return Ok(());
+            }
+            Upsert::Ignore => format!("UPDATE ~.{table} SET val = {new} WHERE id = {id}"),
+            _ => format!("INSERT {into} ON DUPLICATE KEY UPDATE val = {new}"),
+        };
+        self.step(&upsert).await.map(drop)
     }
 
     /// Appends an element to a list.
     async fn append(&mut self, id: i64, value: i64) -> Result<(), CallError> {
-        let insert = format!("INSERT INTO ~.lists (id, val) VALUES ({id}, '{value}')");
         let append = match self.options.writes {
             Writes::Upsert => {
-                format!("{insert} ON DUPLICATE KEY UPDATE val = CONCAT(val, ',{value}')")
+                return self
+                    .upsert("lists", (id, value), &format!("CONCAT(val, ',{value}')"))
+                    .await;
             }
-            Writes::ReadThenUpdate => match self.list(id).await? {
+            Writes::ReadThenUpdate => match self.list(id, 0).await? {
                 Some(text) => {
                     // The text is inserted into an SQL statement, so check that it contains only numbers.
                     elements(id, &text)?;
                     format!("UPDATE ~.lists SET val = '{text},{value}' WHERE id = {id}")
                 }
-                None => insert,
+                None => format!("INSERT INTO ~.lists (id, val) VALUES ({id}, '{value}')"),
             },
         };
         self.step(&append).await.map(drop)

@@ -23,6 +23,7 @@ mod replica_set;
 mod set;
 mod software;
 mod system;
+mod tables;
 mod transactions;
 mod unique_ids;
 mod values;

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use control::{Node, System};
 use kit::{Attached, Attaching, Caveat, ClientCertificate, Release, Servers, Service, Software};
-use workloads::{Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, UniqueIds};
+use workloads::{
+    Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Tables, UniqueIds,
+};
 
 use crate::{
     Mongodb, Options, PORT, ReadConcern, ReadPreference, WriteConcern, attached::RunningServers,
@@ -184,6 +186,8 @@ fn serving(
         .promising::<ListAppend>("snapshot-isolation")
         .serves_with::<RwRegister>(&clients)
         .promising::<RwRegister>("snapshot-isolation")
+        .serves_with::<Tables>(&clients)
+        .promising::<Tables>("snapshot-isolation")
         .serves_with::<Banks>(&clients)
         .promising::<Banks>("no-overdraft")
         .serves_with::<Sets>(&clients)

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use control::{Administration, Chore, Command, Daemons as _, Membership, Node, quote};
 
-use crate::{Nats, PORT, system::HOME};
+use crate::{Nats, PORT, options::Group, system::HOME};
 
 const SCRIPT: &str = concat!(
     include_str!("administration/protocol.bash"),
@@ -20,8 +20,9 @@ impl Administration for Nats {
     }
 
     fn move_leader(&self, from: &Node, to: &Node) -> Option<Command> {
-        // Only a server with a replica can lead.
-        (self.replicas_each() == self.nodes.len()).then(|| task([from], &["move_leader", &to.name]))
+        // Only a server with a replica can lead. Chores move the other leaders.
+        (self.replicas_each() == self.nodes.len() && self.group() == Group::Stream)
+            .then(|| task([from], &["move_leader", &to.name]))
     }
 
     fn leads(&self, node: &Node) -> Option<Command> {

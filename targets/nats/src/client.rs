@@ -73,10 +73,17 @@ impl NatsClient {
     pub(crate) async fn link(&mut self) -> Result<Link, CallError> {
         self.revision = None;
         if self.link.is_lost() {
-            let opened = self.access.open(&self.node).await;
-            self.link = opened.map_err(|why| CallError::unsent(NO_CONNECTION, why))?;
+            self.reopen()
+                .await
+                .map_err(|why| CallError::unsent(NO_CONNECTION, why))?;
         }
         Ok(self.link.clone())
+    }
+
+    /// Replaces the connection.
+    pub(crate) async fn reopen(&mut self) -> Result<(), String> {
+        self.link = self.access.open(&self.node).await?;
+        Ok(())
     }
 
     /// Creates the stream of the workload.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use control::{Node, Password};
-use workloads::{Logs, Queues, Registers, Sets, UniqueIds, Workload as _};
+use workloads::{Consumers, Logs, Queues, Registers, Sets, UniqueIds, Workload as _};
 
 use crate::{Options, PORT, streams, system::HOME};
 
@@ -33,6 +33,7 @@ fn usual_name(name: &str) -> &str {
 /// Checks the names of the settings of streams. The server checks all others.
 pub(crate) fn check(settings: &Settings) -> Result<(), String> {
     let workloads = [
+        Consumers::NAME,
         Logs::NAME,
         Queues::NAME,
         Registers::NAME,

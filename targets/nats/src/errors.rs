@@ -52,6 +52,7 @@ pub(crate) const STRANGE_ANSWER: ErrorClass = ErrorClass::new(
 
 /// Every class of errors that the clients record.
 pub(crate) const CLASSES: &[ErrorClass] = &[
+    kit::NOT_HELD,
     GONE,
     IN_FLIGHT,
     NOT_CONNECTED,

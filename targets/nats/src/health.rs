@@ -79,14 +79,30 @@ fn node_of(server: &str) -> String {
 }
 
 /// Returns the name of the node that leads the stream that the clients use. If only the probe stream exists, returns the leader
-/// of the probe stream.
-pub(crate) async fn leader(link: &Link) -> Result<String, String> {
+/// of the probe stream. With `of_consumer`, returns the leader of the stream's first consumer, if it has one.
+pub(crate) async fn leader(link: &Link, of_consumer: bool) -> Result<String, String> {
     let streams = link.streams().await.map_err(words)?;
     let probe = |name: &&String| name.ends_with(PROBE);
     let used = streams.iter().find(|name| !probe(name));
     let stream = used.or(streams.first()).ok_or("there is no stream")?;
-    let leader = cluster(link, stream).await?["leader"].take();
-    leader
+    if of_consumer {
+        let names = link
+            .ask(&format!("CONSUMER.NAMES.{stream}"), &json!({}))
+            .await
+            .map_err(words)?;
+        if let Some(consumer) = names["consumers"][0].as_str() {
+            let info = link
+                .ask(&format!("CONSUMER.INFO.{stream}.{consumer}"), &json!({}))
+                .await;
+            return leader_of(&info.map_err(words)?["cluster"]);
+        }
+    }
+    leader_of(&cluster(link, stream).await?)
+}
+
+/// Returns the node that leads a group of replicas.
+pub(crate) fn leader_of(cluster: &Value) -> Result<String, String> {
+    cluster["leader"]
         .as_str()
         .map(node_of)
         .ok_or_else(|| "there is no leader".to_owned())

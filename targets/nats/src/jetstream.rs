@@ -136,6 +136,13 @@ impl Link {
         acknowledged.await.map(drop)
     }
 
+    /// Gives a message back, so that it is delivered again at once.
+    pub(crate) async fn give_back(&self, delivery: &Delivery) -> Result<(), Ended> {
+        self.request(delivery.to.clone(), saying("-NAK".to_owned()))
+            .await
+            .map(drop)
+    }
+
     /// Returns the names of all streams.
     pub(crate) async fn streams(&self) -> Result<Vec<String>, Ended> {
         let mut all = Vec::new();

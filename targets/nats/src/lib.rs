@@ -12,6 +12,7 @@ mod caveats;
 mod client;
 mod configuration;
 mod connection;
+mod consumers;
 pub mod errors;
 mod health;
 mod jetstream;

@@ -4,7 +4,10 @@
 use kit::{Digest, Node};
 use serde_json::{Value, json};
 
-use crate::{connection::Access, health::DISABLED};
+use crate::{
+    connection::Access,
+    health::{DISABLED, leader_of},
+};
 
 /// What a server reports about its JetStream.
 pub(crate) struct Report(Value);
@@ -23,6 +26,11 @@ impl Report {
             true => Err(DISABLED.to_owned()),
             false => Ok(Self(answer["data"].take())),
         }
+    }
+
+    /// Returns the node that leads the metadata, as far as this server knows.
+    pub(crate) fn leader(&self) -> Result<String, String> {
+        leader_of(&self.0["meta_cluster"])
     }
 
     /// Returns a digest of each stream. NATS has no hash of the contents. But the leader gives each message its time, so replicas

@@ -20,6 +20,26 @@ pub struct Options {
     pub binaries: String,
 }
 
+/// The option `leader`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Aim {
+    pub(crate) leader: Group,
+}
+
+/// A group of servers that elects its own leader.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Group {
+    /// The replicas of the clients' stream.
+    #[default]
+    Stream,
+    /// The replicas of the first consumer of that stream.
+    Consumer,
+    /// All servers, which agree on the streams and consumers that exist.
+    Metadata,
+}
+
 impl Options {
     /// Checks the settings for a cluster with the given number of servers. Returns an error that says what is wrong.
     pub(crate) fn check(&self, servers: usize) -> Result<(), String> {

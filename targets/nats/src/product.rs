@@ -4,14 +4,14 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use control::{Node, Password, System};
 use kit::{
-    Attached, Attaching, ClientCertificate, Deployment, Login, Padding, Release, Servers, Service,
-    Software,
+    AsClient, Attached, Attaching, ClientCertificate, Connector as _, Deployment, Holding, Login,
+    MoreOptions, Padding, Release, Servers, Service, Software,
 };
-use workloads::{Logs, Queues, Registers, Sets, UniqueIds};
+use workloads::{Consumers, Logs, Queues, Registers, Sets, UniqueIds, Workload as _};
 
 use crate::{
     Nats, Options, PORT, attached::RunningServers, caveats, client::Clients, configuration,
-    connection::Access, software::NATS, streams::Layout,
+    connection::Access, options::Aim, software::NATS, streams::Layout,
 };
 
 /// The target `nats`.
@@ -34,6 +34,11 @@ impl kit::Product for Product {
             "replicas of each stream; 0 for one on each server, up to five",
         ),
     ];
+
+    const MORE_OPTIONS: Option<MoreOptions> = Some(MoreOptions::of::<Aim>(&[(
+        "leader",
+        "whose leader a fault at the leader hits: stream, consumer, metadata",
+    )]));
 
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
@@ -69,7 +74,8 @@ impl kit::Product for Product {
         let nats = Nats::deployed(nodes, &options, release);
         let (access, layout) = (Arc::clone(&nats.access), Arc::clone(&nats.layout));
         let caveats = caveats::all(Some(&options.sync_interval), layout.replicas);
-        let service = serving(nats, access, layout, padding);
+        let chosen = nats.chosen.clone();
+        let service = serving(nats, access, layout, padding).choosing(&chosen);
         Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 
@@ -144,7 +150,12 @@ fn serving(
         layout,
         padding,
     };
+    let consumers = clients.clone();
     let service = Service::new(system)
+        .serves::<Consumers, _, _>(move |node| {
+            let opening = consumers.clone().connect(Consumers::NAME, node);
+            async { opening.await.map(|AsClient(client)| Holding::new(client)) }
+        })
         .serves_with::<Registers>(&clients)
         .serves_with::<Logs>(&clients)
         .serves_with::<Queues>(&clients)

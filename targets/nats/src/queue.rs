@@ -12,7 +12,7 @@ use crate::{
     client::read,
     connection::Link,
     errors::{Ended, IN_FLIGHT},
-    jetstream::value,
+    jetstream::{Delivery, value},
 };
 
 /// The time after which a message without an acknowledgement is given to another client.
@@ -38,20 +38,10 @@ impl Queue for NatsClient {
     /// delivers them again if the client that took them is gone.
     async fn dequeue(&mut self, queue: &Key) -> Result<Option<i64>, CallError> {
         let (stream, subject) = (self.stream.name.clone(), self.stream.subject(queue));
-        let consumer = format!("queue-{queue}");
         let began = Instant::now();
         let link = self.link().await?;
         while began.elapsed() < PATIENCE {
-            // Create the consumer first, because a server does not answer requests about a consumer that does not exist.
-            if !self.consumers.contains(queue) {
-                read(make_consumer(&link, &stream, &consumer, &subject)).await?;
-                self.consumers.insert(queue.clone());
-            }
-            let pulled = read(link.pull(&stream, &consumer)).await;
-            if pulled.is_err() {
-                self.consumers.remove(queue);
-            }
-            if let Some(delivery) = pulled? {
+            if let Some(delivery) = self.take(&link, queue).await? {
                 let acknowledged = link.acknowledge(&delivery).await;
                 let message = value(&format!("a message of {subject}"), &delivery.data)?;
                 acknowledged.map_err(Ended::of_change)?;
@@ -64,6 +54,30 @@ impl Queue for NatsClient {
         }
         let why = "the remaining messages were given to other clients, which have not acknowledged them yet";
         Err(CallError::unsent(IN_FLIGHT.name, why))
+    }
+}
+
+impl NatsClient {
+    /// Takes a message from the consumer of a queue, if one is ready.
+    pub(crate) async fn take(
+        &mut self,
+        link: &Link,
+        queue: &Key,
+    ) -> Result<Option<Delivery>, CallError> {
+        let (stream, consumer) = (&self.stream.name, format!("queue-{queue}"));
+        // Create the consumer first, because a server does not answer requests about a consumer that does not exist.
+        if !self.consumers.remove(queue) {
+            read(make_consumer(
+                link,
+                stream,
+                &consumer,
+                &self.stream.subject(queue),
+            ))
+            .await?;
+        }
+        let pulled = read(link.pull(stream, &consumer)).await?;
+        self.consumers.insert(queue.clone());
+        Ok(pulled)
     }
 }
 

@@ -3,3 +3,9 @@
 - nodes: [1, 3, 5]
   majority: true
   since: { lose-unsynced: "2.10" }
+# Consumers have leaders of their own.
+- nodes: [3]
+  options: { leader: [consumer, metadata] }
+  workloads: [consumers, queue]
+  since: { lose-unsynced: "2.10" }
+  weight: 0.3

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, fmt::Display};
 
 use serde_json::{Value, json};
-use workloads::{Queues, Registers, UniqueIds, Workload as _};
+use workloads::{Consumers, Queues, Registers, UniqueIds, Workload as _};
 
 use crate::{connection::Link, errors::Ended};
 
@@ -61,7 +61,9 @@ impl Stream {
                 format!("$KV.{name}"),
                 json!({ "max_msgs_per_subject": 1, "discard": "new", "deny_delete": true, "allow_rollup_hdrs": true }),
             ),
-            Queues::NAME => (name.clone(), name, json!({ "retention": "workqueue" })),
+            Queues::NAME | Consumers::NAME => {
+                (name.clone(), name, json!({ "retention": "workqueue" }))
+            }
             UniqueIds::NAME => (name.clone(), name, json!({ "max_msgs": 1 })),
             _ => (name.clone(), name, json!({})),
         };

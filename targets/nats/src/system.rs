@@ -19,6 +19,7 @@ use crate::{
     connection::Access,
     health::{self, Behind, SPACE},
     monitoring::Report,
+    options::{Aim, Group},
     software::NATS,
     streams::Layout,
 };
@@ -76,6 +77,7 @@ pub struct Nats {
     pub(crate) access: Arc<Access>,
     /// The access to the system account.
     monitor: Access,
+    pub(crate) chosen: kit::Chosen,
 }
 
 impl Nats {
@@ -106,10 +108,16 @@ impl Nats {
             options: options.clone(),
             layout: Layout::new(SPACE, options.replicas_on(nodes.len()), release.settings()).into(),
             witnessed: AtomicBool::new(false),
+            chosen: kit::Chosen::default(),
             release,
             nodes,
             password,
         }
+    }
+
+    /// Returns the group whose leader counts as the leader.
+    pub(crate) fn group(&self) -> Group {
+        self.chosen.get::<Aim>().leader
     }
 
     /// Returns the number of replicas of each stream.
@@ -317,7 +325,10 @@ impl Primaries for Nats {
         if self.nodes.len() == 1 {
             return Ok(self.nodes.clone());
         }
-        let ask = async |node: &Node| health::leader(&self.access.open(node).await?).await;
+        let ask = async |node: &Node| match self.group() {
+            Group::Metadata => Report::of(&self.monitor, node).await?.leader(),
+            group => health::leader(&self.access.open(node).await?, group == Group::Consumer).await,
+        };
         let named = kit::ask_all(&self.nodes, ANSWER, ask);
         let named: Vec<String> = named
             .into_iter()

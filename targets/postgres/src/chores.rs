@@ -48,6 +48,25 @@ BEGIN
   END LOOP;
 END $$";
 
+/// Drops one of three spare columns from each table, or adds it. The tables of transactions begin with two of them, before and between
+/// the columns that clients use.
+const COLUMN: &str = r"
+SELECT format('ALTER TABLE %s ', name) || CASE
+  WHEN EXISTS (SELECT FROM pg_attribute WHERE attrelid = name::regclass AND attname = spare) THEN 'DROP ' || spare
+  ELSE 'ADD ' || spare || ' int DEFAULT 7' END
+FROM tables, (SELECT 'spare' || floor(random() * 3) AS spare) AS one \gexec";
+
+/// Adds an index over some of the clients' numeric columns to each table, in a random order, or drops it if it is there.
+const INDEX: &str = r"
+SELECT CASE
+  WHEN to_regclass(name || '_spare') IS NOT NULL THEN format('DROP INDEX CONCURRENTLY %s_spare', name)
+  ELSE format('CREATE INDEX CONCURRENTLY %s_spare ON %s (%s)', split_part(name, '.', 2), name, columns) END
+FROM tables, LATERAL (
+  SELECT string_agg(attname, ', ') AS columns FROM (
+    SELECT quote_ident(attname) AS attname FROM pg_attribute
+    WHERE attrelid = name::regclass AND attnum > 0 AND atttypid IN (20, 23) AND attname NOT LIKE 'spare_' ORDER BY random() LIMIT 2) AS few
+) AS one WHERE columns IS NOT NULL \gexec";
+
 pub(crate) const ALL: &[Statements] = &[
     Statements {
         name: "vacuum",
@@ -81,8 +100,13 @@ pub(crate) const ALL: &[Statements] = &[
     },
     Statements {
         name: "alter-table",
-        run: r"SELECT format('ALTER TABLE %1$s ADD spare int DEFAULT 0; ALTER TABLE %1$s DROP spare', name) FROM tables \gexec",
-        look: "SELECT count(*) FROM pg_attribute WHERE attisdropped",
+        run: COLUMN,
+        look: "SELECT count(*) FILTER (WHERE attisdropped), count(*) FILTER (WHERE attname LIKE 'spare_') FROM pg_attribute",
+    },
+    Statements {
+        name: "alter-index",
+        run: INDEX,
+        look: "SELECT count(*), max(oid) FROM pg_class WHERE relkind = 'i' AND relname LIKE '%\\_spare'",
     },
     Statements {
         name: "switch-wal",

@@ -3,7 +3,10 @@
 
 use std::sync::Arc;
 
-use kit::{AsClient, Certainty, Connector, Key, NO_CONNECTION, Node, Session};
+use kit::{
+    AsClient, Certainty, Chosen, Connector, Key, NO_CONNECTION, Node, Session,
+    sql::{Dialect, Made, Style, Upsert},
+};
 use tokio_postgres::{
     Row,
     types::{ToSql, Type},
@@ -26,6 +29,7 @@ pub(crate) struct Clients {
     pub(crate) options: Arc<Options>,
     /// The schema that holds all tables.
     pub(crate) space: Arc<str>,
+    pub(crate) style: Chosen,
 }
 
 /// A client of one node, for one workload. It writes to the primary, which may be another node. It reads from its own node if
@@ -34,6 +38,8 @@ pub struct PostgresClient {
     pub(crate) options: Arc<Options>,
     /// The name of the workload.
     pub(crate) workload: &'static str,
+    pub(crate) style: Style,
+    pub(crate) made: Made,
     access: Arc<Access>,
     node: Node,
     space: Arc<str>,
@@ -53,6 +59,8 @@ impl Connector for Clients {
         let mut client = PostgresClient {
             options: self.options,
             workload,
+            style: self.style.get(),
+            made: Made::default(),
             access: self.access,
             node,
             space: self.space,
@@ -65,6 +73,20 @@ impl Connector for Clients {
             false => client.primary().await.map(drop),
         };
         opened.map_err(|e| e.text)?;
+        if let Some(any) = client
+            .primary
+            .as_ref()
+            .or(client.standby.as_ref())
+            .filter(|_| client.style.upsert == Upsert::Merge)
+        {
+            // `MERGE` came with version 15.
+            let has_merge = any
+                .value("SELECT current_setting('server_version_num')::int >= 150000")
+                .await?;
+            if has_merge.as_deref() != Some("t") {
+                client.style.upsert = Upsert::OnConflict;
+            }
+        }
         Ok(AsClient(client))
     }
 }
@@ -177,8 +199,12 @@ impl PostgresClient {
 
     /// Begins a transaction on the primary.
     pub(crate) async fn begin(&mut self) -> Result<(), PostgresError> {
+        let planning = self.style.planning(Dialect::Postgres).unwrap_or_default();
         let connection = self.primary().await?;
-        let begun = connection.client.batch_execute(&connection.begin).await;
+        let begun = connection
+            .client
+            .batch_execute(&format!("{}; {planning}", connection.begin))
+            .await;
         begun.map_err(|e| PostgresError::before_commit(&e))
     }
 

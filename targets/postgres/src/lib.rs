@@ -33,6 +33,7 @@ mod snapshot;
 mod software;
 mod stored;
 mod system;
+mod tables;
 mod transactions;
 mod unique_ids;
 

@@ -4,10 +4,11 @@ use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
 use kit::{
-    Attached, Attaching, Caveat, ClientCertificate, Login, Release, Servers, Service, Software,
+    Attached, Attaching, Caveat, Chosen, ClientCertificate, Login, MoreOptions, Release, Servers,
+    Service, Software, sql::Style,
 };
 use workloads::{
-    Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Snapshots, UniqueIds,
+    Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Snapshots, Tables, UniqueIds,
     WriteSkew,
 };
 
@@ -34,6 +35,7 @@ impl kit::Product for Product {
     const NAME: &'static str = "postgres";
     const ABOUT: &'static str = "PostgreSQL 12 or later, alone or with standbys, over SSH; or any server that speaks its protocol: --at HOST:PORT";
 
+    const MORE_OPTIONS: Option<MoreOptions> = Some(Style::OPTIONS);
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
@@ -206,9 +208,14 @@ pub(crate) fn serving(
         access,
         options: Arc::new(options.clone()),
         space: space.into(),
+        style: Chosen::default(),
     };
     let service = Service::new(system)
         .connecting_within(CONNECTED)
+        .choosing(&clients.style)
+        // These transactions always run on the primary.
+        .serves_with::<Tables>(&clients)
+        .promising::<Tables>(options.isolation.promise())
         .serves_with::<Registers>(&clients)
         .serves_with::<ListAppend>(&clients)
         .serves_with::<RwRegister>(&clients)

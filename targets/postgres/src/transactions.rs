@@ -4,7 +4,10 @@
 //! In the SQL statements, `~` stands for the schema, and `@` for the column by which clients look up rows.
 
 use history::{Seen, TxnOp, TxnReturn, TxnStep};
-use kit::Transactions;
+use kit::{
+    Transactions,
+    sql::{Dialect, Upsert},
+};
 use tokio_postgres::{Row, types::Type};
 use workloads::{ListAppend, Workload as _};
 
@@ -25,9 +28,9 @@ enum Read {
 impl Transactions for PostgresClient {
     async fn create(&mut self) -> Result<(), PostgresError> {
         self.make(
-            "CREATE TABLE IF NOT EXISTS ~.lists (id BIGINT PRIMARY KEY, sk BIGINT NOT NULL, val TEXT NOT NULL);
+            "CREATE TABLE IF NOT EXISTS ~.lists (spare0 INT DEFAULT 7, id BIGINT PRIMARY KEY, spare1 INT DEFAULT 7, sk BIGINT NOT NULL, val TEXT NOT NULL);
              CREATE INDEX IF NOT EXISTS lists_sk ON ~.lists (sk);
-             CREATE TABLE IF NOT EXISTS ~.cells (id BIGINT PRIMARY KEY, sk BIGINT NOT NULL, val BIGINT NOT NULL);
+             CREATE TABLE IF NOT EXISTS ~.cells (spare0 INT DEFAULT 7, id BIGINT PRIMARY KEY, spare1 INT DEFAULT 7, sk BIGINT NOT NULL, val BIGINT NOT NULL);
              CREATE INDEX IF NOT EXISTS cells_sk ON ~.cells (sk)",
         )
         .await
@@ -59,11 +62,13 @@ impl PostgresClient {
     async fn run(&self, steps: &[TxnStep]) -> Result<Vec<Read>, PostgresError> {
         let select = self.select();
         let mut reads = Vec::new();
-        for step in steps {
+        for (position, step) in steps.iter().enumerate() {
             let id = id(&step.key)?;
             match step.op {
                 TxnOp::Read => {
-                    let rows = self.step(select, &[(&id, Type::INT8)]).await?;
+                    let select =
+                        format!("{select}{}", self.style.lock(Dialect::Postgres, position));
+                    let rows = self.step(&select, &[(&id, Type::INT8)]).await?;
                     reads.push(self.seen(id, &rows)?);
                 }
                 TxnOp::Append(value) => self.append(id, value).await?,
@@ -123,11 +128,7 @@ impl PostgresClient {
         let insert = "INSERT INTO ~.lists (id, sk, val) VALUES ($1, $1, $2)";
         let update = "UPDATE ~.lists SET val = val || ',' || $2 WHERE @ = $1";
         match self.options.writes {
-            Writes::Upsert => {
-                let upsert = "INSERT INTO ~.lists AS t (id, sk, val) VALUES ($1, $1, $2) \
-                              ON CONFLICT (id) DO UPDATE SET val = t.val || ',' || excluded.val";
-                self.update(upsert, &values).await.map(drop)
-            }
+            Writes::Upsert => self.upsert("lists", "t.val || ',' || $2", &values).await,
             Writes::UpdateOrInsert => self.update_or_insert(update, insert, &values).await,
             Writes::ReadThenUpdate => {
                 let rows = self.step(self.select(), &values[..1]).await?;
@@ -155,14 +156,34 @@ impl PostgresClient {
         let insert = format!("INSERT INTO ~.{table} (id, sk, val) VALUES ($1, $1, $2)");
         let update = format!("UPDATE ~.{table} SET val = $2 WHERE @ = $1");
         match self.options.writes {
-            Writes::Upsert => {
-                let upsert = format!("{insert} ON CONFLICT (id) DO UPDATE SET val = excluded.val");
-                self.update(&upsert, &values).await.map(drop)
-            }
+            Writes::Upsert => self.upsert(table, "$2", &values).await,
             Writes::UpdateOrInsert | Writes::ReadThenUpdate => {
                 self.update_or_insert(&update, &insert, &values).await
             }
         }
+    }
+
+    /// Inserts the row `$1` with the value `$2`, or gives it the value `new` if it exists.
+    async fn upsert(
+        &self,
+        table: &str,
+        new: &str,
+        values: &[Value<'_>],
+    ) -> Result<(), PostgresError> {
+        let row = "(id, sk, val) VALUES ($1, $1, $2)";
+        let insert = format!("INSERT INTO ~.{table} AS t {row} ON CONFLICT (id) DO");
+        let upsert = match self.style.upsert {
+            Upsert::Ignore if self.update(&format!("{insert} NOTHING"), values).await? > 0 => {
+                return Ok(());
+            }
+            Upsert::Ignore => format!("UPDATE ~.{table} AS t SET val = {new} WHERE @ = $1"),
+            Upsert::Merge => format!(
+                "MERGE INTO ~.{table} AS t USING (SELECT 1) AS one ON t.@ = $1 \
+                 WHEN MATCHED THEN UPDATE SET val = {new} WHEN NOT MATCHED THEN INSERT {row}"
+            ),
+            _ => format!("{insert} UPDATE SET val = {new}"),
+        };
+        self.update(&upsert, values).await.map(drop)
     }
 
     /// Updates a row, or inserts it if there is none. If another transaction inserts the same row first, the insert fails. If the

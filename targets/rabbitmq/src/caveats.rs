@@ -11,8 +11,8 @@ use crate::{Options, PartitionHandling, Queues, expressions::SPLIT};
 
 /// The kinds of fault that can make running nodes take each other for dead.
 const SPLITTING: &[&str] = &["partition", "packets", "pause", "freeze"];
-/// The finding of the workload `queue` for a loss. The workload `log` has other findings, and does not use `Options::queues`.
-const LOST_MESSAGE: &[&str] = &["lost-message"];
+/// The findings of the workloads `queue` and `consumers` for a loss. The workload `log` has other findings, and does not use `Options::queues`.
+const LOST_MESSAGE: &[&str] = &["lost-message", "not-redelivered"];
 /// The findings of the workload `log` for a loss.
 const LOST_FROM_LOG: &[&str] = &[
     "lost-write",

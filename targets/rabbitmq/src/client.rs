@@ -52,7 +52,7 @@ pub(crate) struct Clients {
 /// A client of one node.
 pub struct RabbitmqClient {
     pub(crate) clients: Clients,
-    node: Node,
+    pub(crate) node: Node,
     pub(crate) channel: Channel,
     /// The connection. When the client is dropped, the connection closes, and the server redelivers this client's unacknowledged
     /// messages to other clients.

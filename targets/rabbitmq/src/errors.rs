@@ -23,6 +23,7 @@ pub(crate) const NOT_SENT: ErrorClass = ErrorClass::new(
 
 /// Every class of errors that the clients record.
 pub(crate) const CLASSES: &[ErrorClass] = &[
+    kit::NOT_HELD,
     CONNECTION_LOST,
     NACK,
     NOT_BEGUN,

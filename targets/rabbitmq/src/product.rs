@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
 use kit::{AsClient, Attached, Attaching, ClientCertificate, Release, Servers, Service, Software};
-use workloads::{Logs, Queues as QueueWorkload};
+use workloads::{Consumers, Logs, Queues as QueueWorkload};
 
 use crate::{
     Options, PartitionHandling, Queues, Rabbitmq,
@@ -141,7 +141,7 @@ impl kit::Product for Product {
     }
 }
 
-/// Builds the `Service`: the system, with clients for the workloads `queue` and `log`. For `queue`, the service promises
+/// Builds the `Service`: the system, with clients for the workloads `queue`, `consumers` and `log`. For `queue`, the service promises
 /// at-least-once delivery.
 fn serving(
     system: impl System + 'static,
@@ -156,7 +156,11 @@ fn serving(
         space: space.into(),
         declared,
     };
-    let readers = clients.clone();
+    let (readers, consumers) = (clients.clone(), clients.clone());
+    let consume = move |node| {
+        let opening = consumers.clone().open(node);
+        async { opening.await.map(kit::Holding::new) }
+    };
     let open = move |node| {
         let opening = clients.clone().open(node);
         async { opening.await.map(AsClient) }
@@ -169,5 +173,6 @@ fn serving(
         .connecting_within(CONNECTS)
         .serves::<QueueWorkload, _, _>(open)
         .promising::<QueueWorkload>("at-least-once")
+        .serves::<Consumers, _, _>(consume)
         .serves::<Logs, _, _>(read)
 }

@@ -25,7 +25,7 @@ pub(super) struct Scene {
 /// The key of the set, the counter or the queue.
 const KEY: Option<Key> = Some(Key::Int(0));
 
-pub(super) const SCENES: [Scene; 6] = [
+pub(super) const SCENES: [Scene; 7] = [
     Scene {
         workload: "bank",
         change: |_| ("transfer", None, json!({ "from": 0, "to": 1, "amount": 1 })),
@@ -72,6 +72,17 @@ pub(super) const SCENES: [Scene; 6] = [
         change: |n| ("txn", None, json!([["w", 1, n]])),
         look: || ("txn", None, json!([["r", 1, null]])),
         count: |seen, n| i64::from(seen[0][2] == n),
+        wrong: |_, _| None,
+    },
+    Scene {
+        workload: "predicates",
+        change: |n| ("transact", None, json!([["insert", 0, n, n]])),
+        look: || ("transact", None, json!([["range", 0, 0, i32::MAX]])),
+        count: |seen, n| {
+            seen[0].as_array().map_or(0, |rows| {
+                rows.iter().filter(|row| **row == json!([n, [n]])).count() as i64
+            })
+        },
         wrong: |_, _| None,
     },
     Scene {

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use history::ops::{RowStep, TableRow};
 use kit::{
-    Bank, Counter, Key, Queue, Seen, Set, Transactions, TxnOp, TxnReturn, TxnStep, UniqueIds,
+    Bank, Counter, Key, Queue, Rows, Seen, Set, Transactions, TxnOp, TxnReturn, TxnStep, UniqueIds,
 };
 
 use crate::{
@@ -28,6 +29,12 @@ impl Transactions for Client {
             Some(Value::Number(value)) => Seen::Value(*value),
             Some(Value::List(list)) => Seen::List(list),
         })))
+    }
+}
+
+impl Rows for Client {
+    async fn transact(&mut self, steps: &[RowStep]) -> Result<Vec<Vec<TableRow>>, ClientError> {
+        self.ask(&Command::Rows(steps.to_vec())).await
     }
 }
 

@@ -14,7 +14,10 @@ mod sets;
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use history::Key;
+use history::{
+    Key,
+    ops::{RowStep, Table},
+};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
@@ -36,6 +39,7 @@ pub(crate) struct State {
     logs: logs::Logs,
     queues: queues::Queues,
     sets: sets::Sets,
+    table: Table,
 }
 
 /// A summary of a replica. Two replicas at the same position of the log must have the same hash.
@@ -53,6 +57,8 @@ pub(crate) struct Summary {
 pub(crate) enum Command {
     /// Runs these steps as one transaction. Returns the results of the reads, in their order.
     Transact(Vec<Step>),
+    /// Runs these steps on the rows of the table, as one transaction. Returns the rows of each step.
+    Rows(Vec<RowStep>),
     /// Opens the accounts `0..accounts`, unless they are already open.
     Open { accounts: u32, balance: i64 },
     /// Returns the balances of all accounts.
@@ -101,6 +107,7 @@ impl Command {
     pub(crate) fn only_reads(&self) -> bool {
         match self {
             Self::Transact(steps) => steps.iter().all(|step| matches!(step, Step::Read(_))),
+            Self::Rows(steps) => !steps.iter().any(|step| step.writes()),
             Self::Stream { steps, .. } => steps.iter().all(|step| *step == LogStep::Poll),
             Self::Balances | Self::Elements { .. } | Self::Sum { .. } | Self::Tokens { .. } => true,
             _ => false,
@@ -113,6 +120,7 @@ impl Command {
             || matches!(
                 self,
                 Self::Transact(_)
+                    | Self::Rows(_)
                     | Self::Add { .. }
                     | Self::Dequeue { .. }
                     | Self::Fetch { .. }
@@ -144,6 +152,9 @@ impl State {
     pub(crate) fn apply(&mut self, command: Command, now: u64) -> String {
         match command {
             Command::Transact(steps) => json(&self.cells.transact(steps)),
+            Command::Rows(steps) => json(&Vec::from_iter(
+                steps.into_iter().map(|step| self.table.apply(step)),
+            )),
             Command::Open { accounts, balance } => json(&self.bank.open(accounts, balance)),
             Command::Balances => json(&self.bank.balances()),
             Command::Transfer { from, to, amount } => json(&self.bank.transfer(&from, &to, amount)),

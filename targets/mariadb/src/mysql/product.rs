@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use control::Node;
-use kit::{Attaching, ClientCertificate, Release, Servers, Service, Software};
+use kit::{
+    Attaching, ClientCertificate, MoreOptions, Release, Servers, Service, Software, sql::Style,
+};
 
 use super::{
     Options, Replication,
@@ -29,6 +31,7 @@ impl kit::Product for Product {
     const NAME: &'static str = "mysql";
     const ABOUT: &'static str = "MySQL, alone, with replicas or as a replication group, over SSH; or a running server: --at HOST:PORT";
 
+    const MORE_OPTIONS: Option<MoreOptions> = Some(Style::OPTIONS);
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[

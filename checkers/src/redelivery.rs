@@ -1,0 +1,197 @@
+//! The checker `redelivery`: a message is delivered, again and again, until a consumer acknowledges it.
+//!
+//! A queue looks empty while a message waits for its next delivery. So a message counts as gone only if nobody tried to acknowledge it,
+//! its last consumer has given up its connection, and fetches then found the queue empty for [`Redelivery::PATIENCE`].
+//!
+//! The checker is **sound** if the system delivers again within that time. It is **incomplete**: an acknowledgement of unknown outcome
+//! settles its message, and deliveries after an acknowledgement are only counted. It takes O(n log n) time.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use history::{
+    History, Key, Nanos, Outcome, Process,
+    ops::{Deliveries, DeliveryCall},
+};
+
+use crate::{
+    Budget, Cause, Checker, Verdict,
+    findings::{CERTAIN, Findings, Told, UNLESS_MISREPORTED, evidence},
+    words::{Words, answered, capital, duration},
+};
+
+/// A checker of queues whose consumers acknowledge.
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct Redelivery;
+
+impl Redelivery {
+    /// The time within which a message must come again. It exceeds the 30 s after which NATS and Kafka do so by default.
+    pub const PATIENCE: Duration = Duration::from_secs(40);
+}
+
+/// The longest pause between the fetches that show a queue to be empty.
+const PAUSE: Duration = Duration::from_secs(5);
+
+/// The calls that concern one message.
+#[derive(Default)]
+struct Message {
+    published: Option<usize>,
+    deliveries: Vec<usize>,
+    /// Whether a consumer may have acknowledged it.
+    is_settled: bool,
+    /// The first acknowledgement that succeeded.
+    acked: Option<usize>,
+}
+
+impl Checker<Deliveries> for Redelivery {
+    fn name(&self) -> &str {
+        "redelivery"
+    }
+
+    fn decides(&self) -> String {
+        "every accepted message is delivered until a consumer acknowledges it, and nothing else is delivered".to_owned()
+    }
+
+    fn limits(&self) -> &'static str {
+        "sound if a message comes again within 40 s; incomplete: deliveries after an acknowledgement are only counted"
+    }
+
+    fn check(&self, history: &History<Deliveries>, _: Budget) -> Verdict {
+        let (spans, words) = (history.spans(), Words(history));
+        let mut messages: BTreeMap<(&Key, i64), Message> = BTreeMap::new();
+        // For each queue, the first and the last of the fetches that found it empty at the end.
+        let mut quiet: BTreeMap<&Key, (usize, usize)> = BTreeMap::new();
+        // For each process, the calls with which it lost its connection.
+        let mut partings: BTreeMap<Process, Vec<usize>> = BTreeMap::new();
+        for (at, span) in spans.iter().enumerate() {
+            let has_parted = match &span.outcome {
+                Outcome::Fail(why) => why.class() == "no-connection",
+                Outcome::Info(_) => true,
+                Outcome::Ok(_) => span.call == DeliveryCall::Reconnect,
+            };
+            partings
+                .entry(span.process)
+                .or_default()
+                .extend(has_parted.then_some(at));
+            match (&span.call, &span.outcome) {
+                (DeliveryCall::Publish(queue, value), outcome) => {
+                    let published = &mut messages.entry((queue, *value)).or_default().published;
+                    if published
+                        .is_none_or(|first| matches!(spans[first].outcome, Outcome::Fail(_)))
+                        || matches!(outcome, Outcome::Ok(_))
+                    {
+                        *published = Some(at);
+                    }
+                }
+                (DeliveryCall::Fetch(queue, _), Outcome::Ok(given)) if given.is_empty() => {
+                    let (first, last) = quiet.entry(queue).or_insert((at, at));
+                    if span.start.since(spans[*last].start) > PAUSE {
+                        *first = at;
+                    }
+                    *last = at;
+                }
+                (DeliveryCall::Fetch(queue, _), Outcome::Ok(given)) => {
+                    quiet.remove(queue);
+                    for value in given {
+                        messages
+                            .entry((queue, *value))
+                            .or_default()
+                            .deliveries
+                            .push(at);
+                    }
+                }
+                (DeliveryCall::Ack(queue, value), Outcome::Ok(_) | Outcome::Info(_)) => {
+                    let message = messages.entry((queue, *value)).or_default();
+                    message.is_settled = true;
+                    message.acked = message.acked.or(answered(span).map(|_| at));
+                }
+                _ => {}
+            }
+        }
+        let mut findings = Findings::new(history, "redelivery");
+        let (mut delivered, mut again, mut after_ack, mut waiting) = (0, 0, 0, 0);
+        for (&(queue, value), message) in &messages {
+            let told = |title: &str, explanation, confidence| Told {
+                title: format!("{title} on key {queue}"),
+                explanation,
+                key: Some(queue.clone()),
+                confidence,
+                minimal: true,
+            };
+            let got = |at| format!("{} was given {value}.", capital(&words.place(at)));
+            delivered += u64::from(!message.deliveries.is_empty());
+            again += message.deliveries.len().saturating_sub(1) as u64;
+            let is_late = |at: &&usize| {
+                message
+                    .acked
+                    .is_some_and(|ack| spans[ack].completed < Some(spans[**at].invoked))
+            };
+            after_ack += message.deliveries.iter().filter(is_late).count() as u64;
+            let first = message.deliveries.first().copied();
+            let since = |at: usize| spans[at].end.unwrap_or(spans[at].start);
+            let (call, code, title, since): (_, _, _, Option<Nanos>) =
+                match (message.published.map(|at| (at, &spans[at].outcome)), first) {
+                    (None, Some(at)) => {
+                        let text = format!("{} Nobody ever tried to publish it.", got(at));
+                        findings.add("phantom-value", &[at], || {
+                            told("message from nowhere", text, CERTAIN)
+                        });
+                        continue;
+                    }
+                    (Some((failed, Outcome::Fail(_))), Some(at)) => {
+                        let text = format!("{} {}", got(at), words.call(failed));
+                        findings.add("aborted-read", &[at, failed], || {
+                            told("delivery of a failed publish", text, UNLESS_MISREPORTED)
+                        });
+                        continue;
+                    }
+                    _ if message.is_settled => continue,
+                    (_, Some(_)) => {
+                        let last = *message.deliveries.last().expect("there is a first");
+                        let parting = partings[&spans[last].process].iter().find(|at| **at > last);
+                        (
+                            last,
+                            "not-redelivered",
+                            "message never came again",
+                            parting.map(|at| since(*at)),
+                        )
+                    }
+                    (Some((at, Outcome::Ok(_))), None) => {
+                        (at, "lost-message", "lost message", Some(since(at)))
+                    }
+                    _ => continue,
+                };
+            let waited = quiet.get(queue).zip(since).map(|(&(first, last), since)| {
+                (last, spans[last].start.since(spans[first].start.max(since)))
+            });
+            match waited.filter(|(_, waited)| *waited >= Self::PATIENCE) {
+                None => waiting += 1,
+                Some((last, waited)) => findings.add(code, &[call, last], || {
+                    let what = match first {
+                        Some(_) => format!(
+                            "{} It gave up its connection without an acknowledgement.",
+                            got(call)
+                        ),
+                        None => words.call(call),
+                    };
+                    let text = format!(
+                        "{what} Then fetches found the queue empty for {}, until {}.",
+                        duration(waited),
+                        spans[last].start
+                    );
+                    told(title, text, CERTAIN)
+                }),
+            }
+        }
+        findings.or_else(|| match (delivered, waiting) {
+            (1.., 0) => Verdict::Pass(evidence(
+                [("messages delivered", delivered), ("further deliveries", again), ("deliveries after an acknowledgement", after_ack)],
+                Vec::new(),
+            )),
+            _ => Verdict::Unknown(Cause {
+                text: format!("{delivered} messages were delivered; {waiting} are not acknowledged, and were not waited for long enough"),
+                ..Cause::of("queue/not-drained")
+            }),
+        })
+    }
+}

@@ -1,0 +1,189 @@
+//! The workload `revisions` on etcd. Each call is one request, and its reads are linearizable.
+
+use std::{
+    hash::{DefaultHasher, Hash as _, Hasher as _},
+    time::Duration,
+};
+
+use history::ops::{MvccCall, MvccEntry, MvccRefusal, MvccReturn};
+use kit::{Lacks, Revised};
+use serde_json::{Value, json};
+use tokio::time::{Instant, timeout_at};
+
+use crate::{
+    client::EtcdClient,
+    errors::{EtcdError, GatewayError},
+    requests::{self, between, integer, is_true, is_unchanged, number},
+    watch::refusal,
+};
+
+/// How long a watch lasts. etcd serves the watches that lag every 100 ms.
+const WATCH: Duration = Duration::from_millis(150);
+
+impl EtcdClient {
+    fn key(&self, key: i64) -> String {
+        self.path(format_args!("{key:06}"))
+    }
+
+    /// Returns the ID of lease 0. Leases have no prefix, so each run has its own range of IDs.
+    fn first_lease(&self) -> i64 {
+        let mut hasher = DefaultHasher::new();
+        self.path("").hash(&mut hasher);
+        (hasher.finish() >> 2).cast_signed()
+    }
+
+    /// Returns the path and the body of a call's request.
+    fn request(&self, call: &MvccCall) -> (&'static str, Value) {
+        let mut keys = call.keys().map_or(Value::Null, |(from, to)| {
+            between(&self.key(from), &self.key(to))
+        });
+        let id = |lease: i64| (self.first_lease() + lease).to_string();
+        match *call {
+            MvccCall::Put { key, value, lease } => {
+                let mut put = requests::put_leased(
+                    &self.key(key),
+                    &self.padding.pad(&value.to_string()),
+                    &lease.map_or("0".to_owned(), id),
+                );
+                put["prev_kv"] = true.into();
+                ("kv/put", put)
+            }
+            MvccCall::DeleteRange { .. } => {
+                keys["prev_kv"] = true.into();
+                ("kv/deleterange", keys)
+            }
+            MvccCall::CommitIf {
+                key,
+                changed,
+                ref then,
+            } => {
+                let step = |step| match self.request(step) {
+                    ("kv/deleterange", range) => requests::delete(range),
+                    (_, other) => other,
+                };
+                let all = Vec::from_iter(std::iter::once(keys).chain(then.iter().map(step)));
+                (
+                    "kv/txn",
+                    requests::txn(&[is_unchanged(&self.key(key), changed)], &all, &all[..1]),
+                )
+            }
+            MvccCall::Compact { revision } => {
+                ("kv/compaction", json!({ "revision": revision.to_string() }))
+            }
+            MvccCall::Grant { lease, seconds } => (
+                "lease/grant",
+                json!({ "ID": id(lease), "TTL": seconds.to_string() }),
+            ),
+            MvccCall::Revoke { lease } => ("lease/revoke", json!({ "ID": id(lease) })),
+            MvccCall::Follow { revision, .. } => {
+                keys["start_revision"] = revision.to_string().into();
+                ("watch", json!({ "create_request": keys }))
+            }
+            MvccCall::Range {
+                revision: Some(revision),
+                ..
+            } => {
+                keys["revision"] = revision.to_string().into();
+                ("kv/range", keys)
+            }
+            _ => ("kv/range", keys),
+        }
+    }
+
+    /// Parses a `kv` object.
+    fn revised(&self, kv: &Value, is_deleted: bool) -> Result<MvccEntry, GatewayError> {
+        let (stored, mut entry) = (requests::entry(kv)?, MvccEntry::default());
+        let key = stored
+            .key
+            .rsplit('/')
+            .next()
+            .and_then(|key| key.parse().ok());
+        entry.key = key
+            .filter(|key| self.key(*key) == stored.key)
+            .ok_or_else(|| stored.corrupt())?;
+        entry.value = (!is_deleted)
+            .then(|| integer(&stored.value).ok_or_else(|| stored.corrupt()))
+            .transpose()?;
+        (entry.changed, entry.created, entry.version) =
+            (stored.changed, stored.created, number(kv, "version"));
+        entry.lease = Some(number(kv, "lease"))
+            .filter(|id| *id != 0)
+            .map(|id| id.wrapping_sub(self.first_lease()));
+        Ok(entry)
+    }
+
+    /// Returns the entries in the answer to a put, a delete or a range.
+    fn found(&self, answer: &Value) -> Result<Vec<MvccEntry>, GatewayError> {
+        let lists = ["kvs", "prev_kvs"]
+            .into_iter()
+            .filter_map(|field| answer[field].as_array());
+        lists
+            .flatten()
+            .chain(answer.get("prev_kv"))
+            .map(|kv| self.revised(kv, false))
+            .collect()
+    }
+
+    async fn answer(&mut self, call: &MvccCall) -> Result<MvccReturn, GatewayError> {
+        let ((path, body), mut answer) = (self.request(call), MvccReturn::default());
+        if let MvccCall::Follow { .. } = call {
+            return self.follow(body).await;
+        }
+        let said = self.ask(path, &body).await?;
+        answer.revision = self.revision.ok_or_else(|| GatewayError::strange(&said))?;
+        if let MvccCall::CommitIf { then, .. } = call {
+            let held = *answer.held.insert(is_true(&said, "succeeded"));
+            let responses = said["responses"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .filter_map(Value::as_object);
+            answer.found = responses
+                .flat_map(|it| it.values())
+                .map(|it| self.found(it))
+                .collect::<Result<_, _>>()?;
+            if answer.found.len() != 1 + usize::from(held) * then.len() {
+                return Err(GatewayError::strange(&said));
+            }
+        } else if call.keys().is_some() {
+            answer.found = vec![self.found(&said)?];
+        }
+        Ok(answer)
+    }
+
+    async fn follow(&mut self, request: Value) -> Result<MvccReturn, GatewayError> {
+        self.revision = None;
+        let mut stream = self.gateway.open("watch", &[request]).await?;
+        let (end, mut answer, mut events) =
+            (Instant::now() + WATCH, MvccReturn::default(), Vec::new());
+        while let Ok(message) = timeout_at(end, stream.next()).await {
+            let message = message?;
+            let result = message.get("result").ok_or_else(|| refusal(&message))?;
+            answer.revision = requests::revision(&message).unwrap_or(answer.revision);
+            for event in result["events"].as_array().into_iter().flatten() {
+                events.push(self.revised(&event["kv"], event["type"] == "DELETE")?);
+            }
+            if is_true(result, "canceled") {
+                answer.refused = (events.is_empty() && number(result, "compact_revision") > 0)
+                    .then_some(MvccRefusal::Compacted);
+                break;
+            }
+        }
+        answer.found = vec![events];
+        Ok(answer)
+    }
+}
+
+impl Revised for EtcdClient {
+    fn lacks(&self) -> Lacks {
+        Lacks::these((!self.watcher.may_compact()).then_some("compact"))
+    }
+
+    async fn call(&mut self, call: &MvccCall) -> Result<MvccReturn, EtcdError> {
+        self.answer(call).await.or_else(|error| {
+            let mut answer = MvccReturn::default();
+            answer.refused = Some(error.refusal().ok_or(error)?);
+            Ok(answer)
+        })
+    }
+}

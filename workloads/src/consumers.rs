@@ -1,0 +1,290 @@
+//! The workload of consumers as applications have them. Each holds several messages, and acknowledges them in any order, some late and
+//! some never. It gives some back, and now and then it reconnects.
+//!
+//! Systems may drop a message after a number of deliveries. So a message that has come three times is acknowledged at once.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use checkers::Redelivery;
+use generator::{Context, Generator, Next, Rng, Worker, Workers};
+use history::{
+    Codec as _, Event, History, Key, Moment, Nanos, Outcome, Span,
+    foreign::Imported,
+    ops::{Deliveries, DeliveryCall},
+};
+use rand::RngExt as _;
+
+use crate::{
+    Checks, Conditions, Error, Load, Workload,
+    queue::QueueSettings,
+    reading::{self, Assumed, Reading, Text},
+};
+
+/// Consumers that acknowledge messages.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Consumers;
+
+/// The number of deliveries after which a message is acknowledged at once.
+const DELIVERIES: u32 = 3;
+/// The largest number of messages in a fetch.
+const BATCH: u32 = 5;
+/// The time after which a late acknowledgement comes. The targets make servers deliver again sooner.
+const LATE: Duration = Duration::from_millis(2500);
+/// The pause after a final call that brought no message.
+const PAUSE: Duration = Duration::from_millis(200);
+/// How long the final calls go on without a delivery.
+const WAIT: Duration = Redelivery::PATIENCE.saturating_add(Duration::from_secs(4));
+/// How often a final call is tried that a client owes.
+const TRIES: u32 = 12;
+
+fn after(time: Nanos, pause: Duration) -> Nanos {
+    Nanos(time.0 + pause.as_nanos() as u64)
+}
+
+/// What the clients know. The final calls continue from it.
+struct Known {
+    rng: Rng,
+    queues: i64,
+    /// The number of calls so far, after which messages are named.
+    count: i64,
+    /// The messages that must still come, with the number of their deliveries.
+    owed: BTreeMap<i64, u32>,
+    /// The messages that were acknowledged before their publisher had its answer, or may have been.
+    early: BTreeSet<i64>,
+    open: BTreeMap<Worker, DeliveryCall>,
+    /// The messages that each client will acknowledge, each with the time from which on.
+    held: BTreeMap<Worker, Vec<(Key, i64, Nanos)>>,
+}
+
+impl Known {
+    fn call(&mut self, worker: Worker, now: Nanos) -> DeliveryCall {
+        self.count += 1;
+        let (held, rng) = (self.held.entry(worker).or_default(), &mut self.rng);
+        let is_worn = |(_, message, _): &(Key, i64, Nanos)| self.owed.get(message).is_some_and(|n| *n >= DELIVERIES);
+        let due = Vec::from_iter((0..held.len()).filter(|at| held[*at].2 <= now));
+        let due = (!due.is_empty()).then(|| due[rng.random_range(0..due.len())]);
+        let queue = Key::Int(rng.random_range(0..self.queues));
+        let (at, gives_back) = match (held.iter().position(is_worn), due, rng.random_range(0..100)) {
+            (Some(worn), ..) => (worn, false),
+            (_, _, 0..28) => return DeliveryCall::Publish(queue, self.count),
+            (_, _, 28) => return DeliveryCall::Reconnect,
+            (_, Some(due), kind @ 29..88) => (due, kind < 33),
+            _ => return DeliveryCall::Fetch(queue, rng.random_range(1..=BATCH)),
+        };
+        let (queue, message, _) = held.swap_remove(at);
+        if gives_back { DeliveryCall::Nack(queue, message) } else { DeliveryCall::Ack(queue, message) }
+    }
+
+    /// Takes note of an event. With `at_the_end`, clients acknowledge everything at once. Returns the call if the event ends one.
+    fn update(&mut self, worker: Worker, event: &Event<Deliveries>, at_the_end: bool) -> Option<DeliveryCall> {
+        let outcome = match &event.moment {
+            Moment::Invoke(call) => return self.open.insert(worker, call.clone()).and(None),
+            Moment::Complete(outcome) => outcome,
+        };
+        let (call, held) = (self.open.remove(&worker)?, self.held.entry(worker).or_default());
+        match (&call, outcome) {
+            (DeliveryCall::Publish(_, message), Outcome::Ok(_)) if !self.early.remove(message) => {
+                self.owed.entry(*message).or_default();
+            }
+            (DeliveryCall::Ack(_, message), Outcome::Ok(_) | Outcome::Info(_)) => {
+                self.owed.remove(message);
+                let is_open = |call: &DeliveryCall| matches!(call, DeliveryCall::Publish(_, own) if own == message);
+                self.early.extend(self.open.values().any(is_open).then_some(*message));
+            }
+            (DeliveryCall::Fetch(queue, _), Outcome::Ok(given)) => {
+                for &message in given {
+                    let deliveries = self.owed.entry(message).or_default();
+                    *deliveries += 1;
+                    let due = match self.rng.random_range(0..100) {
+                        _ if at_the_end || *deliveries >= DELIVERIES => Some(event.time),
+                        0..5 => None,
+                        5..12 => Some(after(event.time, LATE)),
+                        _ => Some(event.time),
+                    };
+                    held.retain(|(_, other, _)| *other != message);
+                    held.extend(due.map(|due| (queue.clone(), message, due)));
+                }
+            }
+            _ => {}
+        }
+        if call == DeliveryCall::Reconnect || matches!(outcome, Outcome::Info(_)) {
+            held.clear();
+        }
+        Some(call)
+    }
+}
+
+fn lock(known: &Mutex<Known>) -> MutexGuard<'_, Known> {
+    known.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The calls of the run, which the clients make in turn.
+struct Working(Arc<Mutex<Known>>, Worker);
+
+impl Generator<Deliveries> for Working {
+    fn next(&mut self, cx: &Context) -> Next<DeliveryCall> {
+        let Some(worker) = cx.free.next_from(self.1 + 1) else { return Next::Pending };
+        self.1 = worker;
+        Next::Call(lock(&self.0).call(worker, cx.now), Workers::one(worker))
+    }
+
+    fn update(&mut self, cx: &Context, event: &Event<Deliveries>) {
+        lock(&self.0).update(cx.worker(event.process), event, false);
+    }
+}
+
+/// The final calls. Each client reconnects and fetches from each queue. Then they go on until no message is owed, or none comes.
+struct Draining {
+    known: Arc<Mutex<Known>>,
+    clients: BTreeMap<Worker, Turn>,
+    /// The time of the last delivery, or of the last call that a client owed.
+    progress: Nanos,
+}
+
+/// How far a client is with its final calls.
+#[derive(Default)]
+struct Turn {
+    /// The number of reconnections and fetches that are over.
+    done: i64,
+    failures: u32,
+    not_before: Nanos,
+}
+
+impl Generator<Deliveries> for Draining {
+    fn next(&mut self, cx: &Context) -> Next<DeliveryCall> {
+        let mut known = lock(&self.known);
+        let (queues, waits) = (known.queues, !known.owed.is_empty() && cx.now < after(self.progress, WAIT));
+        let mut soonest = None;
+        for worker in cx.free.iter() {
+            let (turn, only) = (self.clients.entry(worker).or_default(), Workers::one(worker));
+            let held = known.held.entry(worker).or_default().pop();
+            let call = match held {
+                Some((queue, message, _)) => DeliveryCall::Ack(queue, message),
+                None if turn.done > queues && !waits => continue,
+                None if cx.now < turn.not_before => {
+                    soonest = Some(turn.not_before.min(soonest.unwrap_or(turn.not_before)));
+                    continue;
+                }
+                None if turn.done == 0 => DeliveryCall::Reconnect,
+                None => DeliveryCall::Fetch(Key::Int((turn.done + worker as i64) % queues), 4 * BATCH),
+            };
+            return Next::Call(call, only);
+        }
+        match soonest {
+            Some(time) => Next::NotBefore(time),
+            None if cx.idle() => Next::Done,
+            None => Next::Pending,
+        }
+    }
+
+    fn update(&mut self, cx: &Context, event: &Event<Deliveries>) {
+        let (worker, mut known) = (cx.worker(event.process), lock(&self.known));
+        let (Some(call), Moment::Complete(outcome)) = (known.update(worker, event, true), &event.moment) else { return };
+        let turn = self.clients.entry(worker).or_default();
+        let has_brought = matches!(outcome, Outcome::Ok(given) if !given.is_empty());
+        if has_brought || turn.done <= known.queues {
+            self.progress = event.time;
+        }
+        if !matches!(call, DeliveryCall::Ack(..)) {
+            turn.failures += u32::from(!matches!(outcome, Outcome::Ok(_)));
+            turn.done += i64::from(matches!(outcome, Outcome::Ok(_)) || turn.failures > TRIES);
+            turn.not_before = after(event.time, if has_brought { Duration::ZERO } else { PAUSE });
+        }
+    }
+
+    fn remaining(&self) -> Option<u64> {
+        Some(lock(&self.known).owed.len() as u64)
+    }
+}
+
+impl Workload for Consumers {
+    type Op = Deliveries;
+    type Settings = QueueSettings;
+
+    const NAME: &'static str = "consumers";
+    const ABOUT: &'static str = "a message comes again until a consumer acknowledges it, however late and in whatever order";
+    const ASKS: &'static str = "If a worker takes a job and never finishes it, does another worker get that job?";
+    const HARM: &'static str = "A job is never done, because the worker that had it crashed or was slow.";
+    const FUNCTIONS: &'static [&'static str] = &["publish", "fetch", "ack", "nack", "reconnect"];
+    const SMALLER: &'static [&'static str] = &["keys"];
+
+    fn expects() -> Vec<&'static str> {
+        vec!["redelivery"]
+    }
+
+    fn is_read(call: &DeliveryCall) -> bool {
+        matches!(call, DeliveryCall::Fetch(..))
+    }
+
+    fn changes(call: &DeliveryCall) -> bool {
+        matches!(call, DeliveryCall::Publish(..))
+    }
+
+    /// A queue may look empty for a long time during a fault.
+    fn needs_final_reads(_: &str) -> &'static [&'static str] {
+        &["lost-message", "not-redelivered"]
+    }
+
+    fn checkers(_: &History<Deliveries>, _: &Assumed, _: &str) -> Checks<Deliveries> {
+        Ok(vec![Box::new(Redelivery::default())])
+    }
+
+    fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Deliveries>, Vec<String>), Error> {
+        reading::plain(text, how)
+    }
+
+    /// Adds all calls about the same messages, the ends of their consumers' connections, and an empty fetch for each second at the end.
+    fn alone(whole: &History<Deliveries>, part: History<Deliveries>, _: &Assumed) -> (History<Deliveries>, Option<String>) {
+        let about = |span: &Span<Deliveries>| match (&span.call, &span.outcome) {
+            (DeliveryCall::Publish(_, message) | DeliveryCall::Ack(_, message), _) => vec![*message],
+            (_, Outcome::Ok(given)) => given.clone(),
+            _ => Vec::new(),
+        };
+        let messages = BTreeSet::from_iter(part.spans().iter().flat_map(about));
+        let (mut kept, mut consumers, mut seconds) = (part.spans().to_vec(), BTreeSet::new(), BTreeSet::new());
+        let queue = part.spans().iter().find_map(|span| Deliveries::key(&span.call));
+        let is_fetch = |span: &Span<Deliveries>| Self::is_read(&span.call) && Deliveries::key(&span.call) == queue;
+        let busy = whole.spans().iter().rposition(|span| is_fetch(span) && !about(span).is_empty());
+        for (at, span) in whole.spans().iter().enumerate() {
+            let has_parted = span.call == DeliveryCall::Reconnect || !matches!(span.outcome, Outcome::Ok(_));
+            let is_quiet = is_fetch(span) && !has_parted && Some(at) > busy && seconds.insert(span.start.0 / 1_000_000_000);
+            let is_about = about(span).iter().any(|message| messages.contains(message));
+            consumers.extend((is_about && is_fetch(span)).then_some(span.process));
+            if is_about || is_quiet || has_parted && consumers.contains(&span.process) {
+                let mut span = span.clone();
+                if let Outcome::Ok(given) = &mut span.outcome {
+                    given.retain(|message| messages.contains(message));
+                }
+                kept.push(span);
+            }
+        }
+        let note = "the other calls about the same messages are included, and some of the last fetches";
+        (History::of_spans(whole.nodes().clone(), kept), Some(note.to_owned()))
+    }
+
+    fn waits_at_the_end(_: &Conditions) -> Duration {
+        WAIT
+    }
+
+    fn load(settings: &QueueSettings, conditions: &Conditions) -> Option<Load<Deliveries>> {
+        let known = Arc::new(Mutex::new(Known {
+            rng: conditions.seed.derive("consumers").rng(),
+            queues: settings.keys.into(),
+            count: 0,
+            owed: BTreeMap::new(),
+            early: BTreeSet::new(),
+            open: BTreeMap::new(),
+            held: BTreeMap::new(),
+        }));
+        Some(Load {
+            calls: Box::new(Working(Arc::clone(&known), 0)),
+            last: Box::new(Draining { known, clients: BTreeMap::new(), progress: Nanos(0) }),
+            watch: None,
+        })
+    }
+}

@@ -1,0 +1,269 @@
+//! The workload for key-value stores with revisions, such as etcd: puts, deletes, ranges, transactions, compactions, leases and watches,
+//! all on a few keys. Some calls are such that the store must refuse them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use checkers::{RevisionOrder, convergence::Holds};
+use generator::{Context, Generator, Next, Rng};
+use history::{
+    Event, History, Key, Moment, Outcome, Span,
+    foreign::Imported,
+    ops::{Mvcc, MvccCall, MvccReturn},
+};
+use rand::RngExt as _;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Checks, Conditions, Error, Lacks, Load, Settings, Shape, Workload, excerpt, last,
+    reading::{self, Assumed, Reading, Text},
+    workload::zero,
+};
+
+/// A store with revisions.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Revisions;
+
+/// The settings of the workload.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct RevisionSettings {
+    /// The number of keys.
+    pub keys: u32,
+}
+
+impl Default for RevisionSettings {
+    fn default() -> Self {
+        Self { keys: 8 }
+    }
+}
+
+impl Settings for RevisionSettings {
+    const KEYS: &'static [(&'static str, &'static str)] = &[("keys", "keys")];
+
+    fn wrong(&self) -> Option<(&'static str, String)> {
+        zero(&[("keys", self.keys)])
+    }
+}
+
+/// The lifetimes of leases in seconds. A short one expires during a run, and a long one must last until it is revoked.
+const SECONDS: [i64; 3] = [2, 3600, 3600];
+/// A distance at which a revision is still to come, however fast the store is.
+const FAR: i64 = 1_000_000_000;
+/// The number of values that each call may use.
+const VALUES: i64 = 4;
+
+/// Makes calls that refer to the revisions and the leases that answers have shown.
+struct Calls {
+    rng: Rng,
+    keys: i64,
+    lacks: Lacks,
+    /// The number of calls so far. Values and leases are named after it, so that they stay new if answers differ in a replay.
+    count: i64,
+    newest: i64,
+    compacted: i64,
+    /// The revision of each key's last change, as far as it is known.
+    changed: BTreeMap<i64, i64>,
+    /// The leases that were granted, and some of them revoked; the newest last.
+    leases: Vec<(i64, bool)>,
+    open: BTreeMap<usize, MvccCall>,
+}
+
+impl Calls {
+    fn range(&mut self, most: i64) -> (i64, i64) {
+        let from = self.rng.random_range(0..self.keys);
+        (from, (from + self.rng.random_range(0..most)).min(self.keys - 1))
+    }
+
+    /// Returns a revision at or around the ends of those that can be read.
+    fn revision(&mut self) -> i64 {
+        let revision = match self.rng.random_range(0..10) {
+            0 => self.compacted - 1,
+            1 | 2 => self.compacted,
+            3 | 4 => self.newest,
+            _ => self.rng.random_range(self.compacted.max(self.newest - 200).min(self.newest)..=self.newest),
+        };
+        revision.max(1)
+    }
+
+    fn put(&mut self, key: i64, nth: i64) -> MvccCall {
+        let leases = &self.leases[self.leases.len().saturating_sub(3)..];
+        let lease = leases.get(self.rng.random_range(0..12)).map(|(lease, _)| *lease);
+        MvccCall::Put { key, value: self.count * VALUES + nth, lease }
+    }
+
+    fn read(&mut self) -> MvccCall {
+        let (from, to) = if self.rng.random() { (0, self.keys - 1) } else { self.range(4) };
+        let revision = match self.rng.random_range(0..20) {
+            0 => Some(self.newest + FAR),
+            1..10 => Some(self.revision()),
+            _ => None,
+        };
+        MvccCall::Range { from, to, revision }
+    }
+
+    fn transaction(&mut self) -> MvccCall {
+        let key = self.rng.random_range(0..self.keys);
+        let mut then = vec![self.put(key, 0)];
+        for nth in 1..=self.rng.random_range(0..VALUES - 1) {
+            // Now and then, this changes a key twice.
+            let (from, to) = self.range(2);
+            then.push(match self.rng.random_range(0..3) {
+                0 => self.put(from, nth),
+                1 => MvccCall::DeleteRange { from, to },
+                _ => self.read(),
+            });
+        }
+        MvccCall::CommitIf { key, changed: self.changed.get(&key).copied().unwrap_or(0), then }
+    }
+
+    fn call(&mut self) -> MvccCall {
+        self.count += 1;
+        let (from, to) = self.range(3);
+        let alive = self.leases.iter().position(|(_, is_revoked)| !is_revoked);
+        match (self.rng.random_range(0..100), alive) {
+            (0..12, _) => MvccCall::DeleteRange { from, to },
+            (12..34, _) => self.read(),
+            (34..54, _) if self.lacks.has("commit-if") => self.transaction(),
+            (54..58, _) if self.lacks.has("compact") => {
+                MvccCall::Compact { revision: if self.rng.random() { self.newest } else { self.revision() } }
+            }
+            (58..61, _) if self.lacks.has("grant") && self.lacks.has("revoke") => {
+                MvccCall::Grant { lease: self.count, seconds: SECONDS[self.rng.random_range(0..SECONDS.len())] }
+            }
+            (61..64, Some(oldest)) => {
+                self.leases[oldest].1 = true;
+                MvccCall::Revoke { lease: self.leases[oldest].0 }
+            }
+            (64..69, _) if self.lacks.has("follow") => {
+                let (from, to) = if self.rng.random() { (0, self.keys - 1) } else { (from, to) };
+                MvccCall::Follow { from, to, revision: self.revision() }
+            }
+            _ => self.put(from, 0),
+        }
+    }
+
+    fn learn(&mut self, call: &MvccCall, answer: &MvccReturn) {
+        self.newest = self.newest.max(answer.revision);
+        for step in call.steps().iter().filter(|_| answer.held != Some(false)) {
+            match *step {
+                MvccCall::Put { key, .. } => self.changed.extend([(key, answer.revision)]),
+                MvccCall::DeleteRange { from, to } => self.changed.retain(|key, _| !(from..=to).contains(key)),
+                _ => {}
+            }
+        }
+        match *call {
+            MvccCall::CommitIf { key, .. } if answer.held == Some(false) => {
+                let entry = answer.found.iter().flatten().next();
+                self.changed.insert(key, entry.map_or(0, |entry| entry.changed));
+            }
+            MvccCall::Compact { revision } => self.compacted = self.compacted.max(revision),
+            MvccCall::Grant { lease, .. } => {
+                self.leases.retain(|(_, is_revoked)| !is_revoked);
+                self.leases.push((lease, false));
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Generator<Mvcc> for Calls {
+    fn next(&mut self, cx: &Context) -> Next<MvccCall> {
+        Next::Call(self.call(), cx.free)
+    }
+
+    fn update(&mut self, cx: &Context, event: &Event<Mvcc>) {
+        let worker = cx.worker(event.process);
+        match (&event.moment, self.open.remove(&worker)) {
+            (Moment::Invoke(call), _) => self.open.extend([(worker, call.clone())]),
+            (Moment::Complete(Outcome::Ok(answer)), Some(call)) if answer.refused.is_none() => self.learn(&call, answer),
+            _ => {}
+        }
+    }
+}
+
+impl Workload for Revisions {
+    type Op = Mvcc;
+    type Settings = RevisionSettings;
+
+    const NAME: &'static str = "revisions";
+    const ABOUT: &'static str = "ranges, deletes, transactions, compactions, leases and watches agree with one order of revisions";
+    const ASKS: &'static str = "Does each revision mean one state, whichever call looks at it and whenever?";
+    const HARM: &'static str = "A controller misses a deletion, or acts on a state that never existed.";
+    const FUNCTIONS: &'static [&'static str] = &Mvcc::FUNCTIONS;
+    const SMALLER: &'static [&'static str] = &["keys"];
+    /// Keys with a lease are left out, because they may expire between the reads of two nodes.
+    const HOLDS: Option<Holds<Mvcc>> = Some(|call, answer| {
+        let entries = answer.found.iter().flatten().filter(|entry| entry.lease.is_none());
+        let contents = entries.map(|entry| (Some(Key::Int(entry.key)), Vec::from_iter(entry.value.into_iter().chain([entry.changed]))));
+        matches!(call, MvccCall::Range { revision: None, .. }).then(|| contents.collect())
+    });
+
+    fn expects() -> Vec<&'static str> {
+        vec!["revisions"]
+    }
+
+    fn is_read(call: &MvccCall) -> bool {
+        matches!(call, MvccCall::Range { .. })
+    }
+
+    fn shows(call: &MvccCall) -> bool {
+        call.keys().is_some()
+    }
+
+    fn changes(call: &MvccCall) -> bool {
+        call.steps().iter().any(|step| !Self::is_read(step))
+    }
+
+    fn checkers(_: &History<Mvcc>, _: &Assumed, _: &str) -> Checks<Mvcc> {
+        Ok(vec![Box::new(RevisionOrder::default())])
+    }
+
+    /// Other histories have a function `put`, too.
+    fn fits(shape: &Shape) -> bool {
+        Mvcc::FUNCTIONS[1..].iter().any(|f| shape.has(f))
+    }
+
+    fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Mvcc>, Vec<String>), Error> {
+        reading::plain(text, how)
+    }
+
+    /// Adds the puts of the values that were seen, their leases, and the removals since the first of those, as calls of unknown outcome.
+    fn alone(whole: &History<Mvcc>, part: History<Mvcc>, _: &Assumed) -> (History<Mvcc>, Option<String>) {
+        let answers = part.spans().iter().filter_map(|span| match &span.outcome {
+            Outcome::Ok(answer) => Some(answer),
+            _ => None,
+        });
+        let seen = BTreeSet::from_iter(answers.flat_map(|answer| answer.found.iter().flatten()).filter_map(|entry| entry.value));
+        let is_seen = |call: &MvccCall| call.steps().iter().any(|step| matches!(step, MvccCall::Put { value, .. } if seen.contains(value)));
+        let first = whole.spans().iter().filter(|span| is_seen(&span.call)).chain(part.spans()).map(|span| span.invoked).min();
+        let last = part.spans().iter().filter_map(|span| span.completed).max();
+        let wanted = |span: &Span<Mvcc>| {
+            let removes = matches!(span.call, MvccCall::Revoke { .. } | MvccCall::Compact { .. })
+                || span.call.steps().iter().any(|step| matches!(step, MvccCall::DeleteRange { .. }));
+            let grants = |step: &MvccCall| matches!((step, &span.call), (MvccCall::Put { lease: Some(a), .. }, MvccCall::Grant { lease: b, .. }) if a == b);
+            let is_needed = is_seen(&span.call) || part.spans().iter().flat_map(|it| it.call.steps()).any(grants);
+            (is_needed || removes && (first..=last).contains(&Some(span.invoked))).then(|| span.call.clone())
+        };
+        let note = "the calls that explain the other entries are included, without their outcomes";
+        (excerpt::with_unknown(whole, &part, wanted), Some(note.to_owned()))
+    }
+
+    fn load(settings: &RevisionSettings, conditions: &Conditions) -> Option<Load<Mvcc>> {
+        let keys = i64::from(settings.keys);
+        let calls = Calls {
+            rng: conditions.seed.derive("revisions").rng(),
+            keys,
+            lacks: conditions.lacks.clone(),
+            count: 0,
+            newest: 1,
+            compacted: 1,
+            changed: BTreeMap::new(),
+            leases: Vec::new(),
+            open: BTreeMap::new(),
+        };
+        let all = MvccCall::Range { from: 0, to: keys - 1, revision: None };
+        Some(Load { calls: Box::new(calls), last: last::each_once::<Mvcc>(|| vec![all]), watch: None })
+    }
+}
