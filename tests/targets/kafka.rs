@@ -48,3 +48,17 @@ fn a_run_leaves_no_files_on_a_node() {
     assert_eq!(after, before);
     root::assert_nothing_left(shell.path());
 }
+
+#[test]
+#[ignore = "needs root, sshd, nft and Kafka's jars"]
+fn held_messages_come_again() {
+    let _alone = root::alone(&["java"]);
+    let shell = Shell::new();
+    super::applications::run(
+        &shell,
+        "run kafka --lab 1 --workload consumers --faults none --time 10s",
+    )
+    .code(0)
+    .says("PASS");
+    root::assert_nothing_left(shell.path());
+}

@@ -290,3 +290,14 @@ mod releases {
         root::assert_nothing_left(shell.path());
     }
 }
+
+#[test]
+#[ignore = "needs root, sshd, nft and MariaDB"]
+fn transactions_pass_in_every_style() {
+    let _alone = root::alone(&PROGRAMS);
+    let shell = Shell::new();
+    for line in super::applications::styles("mariadb") {
+        super::applications::run(&shell, &line).code(0).says("PASS");
+    }
+    root::assert_nothing_left(shell.path());
+}

@@ -1,6 +1,7 @@
 //! Tests real databases in a lab, which is a set of nodes that schism creates on this machine. Schism reaches the nodes over SSH,
 //! and injects real faults. The tests need root, sshd, nftables or iptables, and etcd.
 
+mod applications;
 #[cfg(feature = "cassandra")]
 mod cassandra;
 mod etcd;

@@ -62,3 +62,17 @@ mod releases {
         root::assert_nothing_left(shell.path());
     }
 }
+
+#[test]
+#[ignore = "needs root, sshd, nft and MongoDB"]
+fn snapshots_hide_phantoms() {
+    let _alone = root::alone(&[]);
+    let shell = Shell::new();
+    super::applications::run(
+        &shell,
+        "run mongodb --lab 1 --workload predicates --faults kill --time 15s",
+    )
+    .code(0)
+    .says("PASS");
+    root::assert_nothing_left(shell.path());
+}

@@ -161,3 +161,17 @@ fn a_run_logs_in_to_an_existing_server_and_removes_its_streams() {
     assert_eq!(left.count(), 0, "the run must remove its streams");
     asked("wrong").code(4).says("authorization violation");
 }
+
+#[test]
+#[ignore = "needs root, sshd, nft and nats-server"]
+fn held_messages_come_again_after_a_kill() {
+    let _alone = root::alone(&["nats-server"]);
+    let shell = Shell::new();
+    super::applications::run(
+        &shell,
+        "run nats --lab 1 --workload consumers --faults kill --time 12s",
+    )
+    .code(0)
+    .says("PASS");
+    root::assert_nothing_left(shell.path());
+}

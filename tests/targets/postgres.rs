@@ -87,6 +87,7 @@ mod releases {
             "vacuum-full",
             "reindex-concurrently",
             "alter-table",
+            "alter-index",
             "switch-wal",
             "share-locks",
         ];
@@ -96,7 +97,7 @@ mod releases {
         let target = "{ adapter: postgres, version: '17.9', upgrade_to: '17.10', tiny: true }";
         shell.write("chores.yaml", &in_turn(target, &faults));
         let ended = shell.judged(&["run", "chores.yaml"]).code(0);
-        ended.says("7 injected");
+        ended.says("8 injected");
         Page::of_latest(shell.path(), "postgres-upgrade").says(&["17.9 → 17.10"]);
         root::assert_nothing_left(shell.path());
     }

@@ -73,3 +73,17 @@ schedule:
         root::assert_nothing_left(shell.path());
     }
 }
+
+#[test]
+#[ignore = "needs root, sshd, nft and rabbitmq-server"]
+fn held_messages_come_again_after_a_kill() {
+    let _alone = root::alone(&["rabbitmq-server"]);
+    let shell = Shell::new();
+    super::applications::run(
+        &shell,
+        "run rabbitmq --lab 1 --workload consumers --faults kill --time 20s",
+    )
+    .code(0)
+    .says("PASS");
+    root::assert_nothing_left(shell.path());
+}

@@ -13,7 +13,7 @@ fn run(shell: &Shell, workload: &str, more: &[&str]) -> crate::support::Ended {
 }
 
 /// Panics unless the installed etcd is Debian 12's version, whose bugs the tests know.
-fn needs_known_bugs() {
+pub(super) fn needs_known_bugs() {
     let said = std::process::Command::new("etcd").arg("--version").output();
     let known = said.is_ok_and(|said| said.stdout.starts_with(b"etcd Version: 3.4.23\n"));
     assert!(known, "this test needs etcd 3.4.23");
