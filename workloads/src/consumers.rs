@@ -235,7 +235,7 @@ impl Workload for Consumers {
     }
 
     fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Deliveries>, Vec<String>), Error> {
-        reading::plain(text, how)
+        reading::others(text, how)
     }
 
     /// Adds all calls about the same messages, the ends of their consumers' connections, and an empty fetch for each second at the end.

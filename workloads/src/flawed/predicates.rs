@@ -44,7 +44,7 @@ fn run(seed: u64, calls: u64, kind: &str) -> History<Predicates> {
                 .into_iter()
                 .any(|key| states[old].rows.get(&key) != states[newest].rows.get(&key))
             {
-                return Outcome::Fail(Reason::new("conflict"));
+                return Outcome::Fail(Reason::new("unavailable"));
             }
             if matches!(step.op, RowOp::Insert(..)) || step.writes() && !rows.is_empty() {
                 now.apply(step);
