@@ -43,7 +43,10 @@ fn postgres_has_write_skew_by_phantoms_at_repeatable_read_and_none_at_serializab
     let shell = Shell::new();
     let weak = format!("{PHANTOMS} --time 6s --set target.isolation=repeatable-read");
     run(&shell, &weak).code(0).says("found G2-predicate (");
-    let strict = run(&shell, "check latest --expect serializable");
+    let strict = run(
+        &shell,
+        "check runs/latest/history.jsonl --workload predicates --expect serializable",
+    );
     strict.code(1).says("G2-predicate").says("did not find row");
     run(&shell, &format!("{PHANTOMS} --time 4s"))
         .code(0)

@@ -296,7 +296,7 @@ fn served() {
     for mode in [CONSENSUS, Mode::Single, Mode::Primary { commits }] {
         assert_eq!(
             serves(mode),
-            "bank counter list-append lock log queue register rw-register set-full unique-ids"
+            "bank counter list-append lock log predicates queue register rw-register set-full unique-ids"
         );
     }
     assert_eq!(
