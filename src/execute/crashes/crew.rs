@@ -68,6 +68,7 @@ pub(super) fn work(
         None => Some("the servers do not start by themselves on new directories, so their first start is not cut"),
     });
     notes.extend(origin.recording.has_mappings().then_some("the servers write through memory mappings, so kills are not tried while such a file exists"));
+    notes.extend(origin.recording.is_sampled().then_some("at times, hundreds of files were not synced; only a sample of the states from those times is counted and tried"));
     let (origin, usual) = (Arc::new(origin), bench.usual);
     let tally = |change: &dyn Fn(&mut subject::crashes::Tally)| change(&mut board.lock().tally);
     tally(&|it| (it.operations, it.labs) = (origin.recording.operations() as u64, 1));

@@ -48,6 +48,11 @@ pub(super) enum Tear {
     Size,
 }
 
+/// The most files and names that may wait for a sync while all states are listed. The work grows with the cube of their number.
+const CROWD: usize = 128;
+/// In a larger crowd, the number of cuts while it doubles, and of the places in it at which each cut loses something.
+const SAMPLES: usize = 4;
+
 /// A change that is not durable, with its hash.
 type Held = (Waiting, u64);
 
@@ -242,6 +247,15 @@ impl Disk {
         gains.fold(self.hash_with(names), u64::wrapping_add)
     }
 
+    /// Returns the distance between two operations, files or names that get states of their own. It is 1, unless a crowd of files and
+    /// names waits for a sync, as while a server creates its data directory.
+    pub(super) fn stride(&self) -> usize {
+        match self.held.len() + self.journal.len() {
+            ..=CROWD => 1,
+            crowd => crowd / SAMPLES,
+        }
+    }
+
     /// Returns the ways in which a crash can go now, each with the hash of the directory that it leaves. The first three are always
     /// `Kept`, `Writes` and `Names(0)`.
     pub(super) fn ways(&self) -> Vec<(Way, u64)> {
@@ -260,7 +274,13 @@ impl Disk {
             .map(|(it, _)| it.at)
             .chain(self.journal.iter().map(|it| it.0));
         let (mut names, mut journal) = (None, self.journal.iter().peekable());
-        for from in BTreeSet::from_iter(times).into_iter().skip(1) {
+        let (times, stride) = (BTreeSet::from_iter(times), self.stride());
+        let apart = if stride > 1 {
+            times.len() / SAMPLES + 1
+        } else {
+            1
+        };
+        for from in times.into_iter().skip(1).step_by(apart) {
             let names = names.get_or_insert_with(|| self.durable.names.clone());
             while let Some((_, naming)) = journal.next_if(|(at, _)| *at < from) {
                 names.change(naming);
@@ -273,6 +293,7 @@ impl Disk {
         };
         self.held
             .keys()
+            .step_by(stride)
             .for_each(|file| of_one(*file, Way::File(*file)));
         if let Some(file) = self.written {
             let mut before = self.left(file, Way::Kept);

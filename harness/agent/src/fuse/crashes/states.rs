@@ -161,6 +161,18 @@ impl Recording {
         self.traces.iter().any(|trace| !trace.mapped.is_empty())
     }
 
+    /// Returns whether so many files have waited for a sync at some time that [`states`](Self::states) has only a sample from then.
+    pub fn is_sampled(&self) -> bool {
+        self.traces.iter().any(|trace| {
+            let first = self.first_cut(trace);
+            let mut disk = self.disk(trace, first);
+            trace.records[first..].iter().any(|record| {
+                disk.replay(record);
+                disk.stride() > 1
+            })
+        })
+    }
+
     /// Returns the number of a trace's records before the first crash.
     fn first_cut(&self, trace: &Trace) -> usize {
         trace.records.partition_point(|(at, _)| *at < self.from)
@@ -215,6 +227,7 @@ impl Recording {
         self.cut(&mut all, (self.from, None), ways, &mut found);
         found.initial = found.places.drain().map(|(hash, _)| hash).collect();
         found.states.clear();
+        let mut uncut = 0;
         loop {
             let each = all.iter().zip(&self.traces).enumerate();
             let records = each
@@ -223,7 +236,11 @@ impl Recording {
                 break;
             };
             if record.1.is_operation() {
-                self.cut(&mut all, (record.0, Some(dir)), ways, &mut found);
+                uncut += 1;
+                if all.iter().all(|it| uncut >= it.disk.stride()) {
+                    self.cut(&mut all, (record.0, Some(dir)), ways, &mut found);
+                    uncut = 0;
+                }
                 all[dir].after = all[dir].disk.describe(&record.1).1;
             }
             all[dir].disk.replay(record);

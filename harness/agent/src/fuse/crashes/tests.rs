@@ -288,3 +288,26 @@ fn the_last_state_of_a_recording_is_the_real_directory() {
         .filter_map(|it| built(&recording.fillings(&it)[0]).remove("meta"));
     assert!(metas.map(|(_, content)| content).any(|it| it == b"one"));
 }
+
+#[test]
+fn a_crowd_of_unsynced_files_is_sampled_and_what_follows_is_not() {
+    let with = |crowd: usize| {
+        let mut script = Script::new(10);
+        for file in 1..=crowd {
+            script.create(&format!("f{file}")).write(file, 0, "x");
+        }
+        (1..=crowd).for_each(|file| _ = script.sync(file));
+        script.write(1, 0, "y").sync(1).write(1, 0, "z").sync(1);
+        let recording = Recording::first(vec![script.trace], instant(0), instant(script.now));
+        let states = recording.states(ALL);
+        let last = states
+            .iter()
+            .rev()
+            .take(2)
+            .map(|it| files(&recording, it)[..4].to_owned());
+        assert_eq!(Vec::from_iter(last), ["f1=z", "f1=y"]);
+        (recording.is_sampled(), states.len())
+    };
+    let (few, many) = (with(64), with(1000));
+    assert!(!few.0 && many.0 && many.1 < 2 * few.1, "{few:?} {many:?}");
+}
