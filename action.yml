@@ -64,7 +64,7 @@ runs:
       run: |
         mapfile -d '' words < <(xargs printf '%s\0' <<<"$ARGS")
         case ${ROOT:-false} in
-          true) sudo --preserve-env env "PATH=$PATH" schism "${words[@]}" ;;
-          false) schism "${words[@]}" ;;
+          true) exec bash "$GITHUB_ACTION_PATH/packaging/as-root.bash" schism "${words[@]}" ;;
+          false) exec schism "${words[@]}" ;;
           *) echo "::error::the input root must be true or false"; exit 2 ;;
         esac

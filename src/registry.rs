@@ -353,8 +353,13 @@ impl RegisteredTarget {
 
     /// Returns the general defaults that this target overrides, as pairs of a configuration key and a value, such as
     /// `("run.time", "2m")`.
-    pub(crate) fn run_defaults(&self) -> &'static [(&'static str, &'static str)] {
-        self.product.as_ref().map_or(&[], |p| p.run_defaults)
+    pub(crate) fn run_defaults(&self) -> Vec<(&'static str, &'static str)> {
+        let own = self.product.as_ref().map_or(&[][..], |p| p.run_defaults);
+        let workload = self.file.and_then(AdapterFile::workload);
+        own.iter()
+            .copied()
+            .chain(workload.map(|it| ("workload", it)))
+            .collect()
     }
 
     /// Returns the setups in which the target keeps its promises, as YAML.

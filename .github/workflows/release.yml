@@ -1,4 +1,4 @@
-# Publishes a release for a tag such as v0.2.1: the static program with all targets, as an archive and as a Debian package, with
+# Publishes a release for a tag such as v0.2.1: the static program with all targets, as an archive, a Debian package and an image, with
 # their checksums. When it is started by hand, it builds and tests the packages, and publishes nothing.
 name: release
 on:
@@ -43,6 +43,7 @@ jobs:
           path: |
             target/packages/*.tar.gz
             target/packages/*.deb
+            target/packages/*.image.tar
             target/packages/SHA256SUMS
   publish:
     if: github.event_name == 'push'
@@ -57,4 +58,7 @@ jobs:
       - name: publish
         env:
           GH_TOKEN: ${{ github.token }}
-        run: gh release create "$GITHUB_REF_NAME" packages/* --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes
+        # A candidate such as v0.3.0-rc.1 must not become the latest release.
+        run: |
+          case $GITHUB_REF_NAME in *-*) candidate=true ;; *) candidate=false ;; esac
+          gh release create "$GITHUB_REF_NAME" packages/* --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes --prerelease="$candidate"

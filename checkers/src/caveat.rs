@@ -312,9 +312,12 @@ fn numbers(text: &str) -> Option<Vec<u64>> {
         .or_else(|| Some(vec![text.parse().ok()?]))
 }
 
-/// Returns the dotted numbers in a text, such as the two of `3.5.21 → 3.6.0`.
+/// Returns the dotted numbers in a text, such as the two of `3.5.21 → 3.6.0`. The name of an image is no version.
 fn all_versions(text: &str) -> impl Iterator<Item = Vec<u64>> {
-    let words = text.split(|c: char| !c.is_ascii_digit() && c != '.');
+    let parts = text
+        .split(')')
+        .filter_map(|part| part.split("(image ").next());
+    let words = parts.flat_map(|part| part.split(|c: char| !c.is_ascii_digit() && c != '.'));
     let dotted = words
         .map(|word| word.trim_matches('.'))
         .filter(|word| word.contains('.'));

@@ -11,24 +11,40 @@ permissions:
 # Each hunt needs the memory of the one before it.
 concurrency: schism-mydb
 env:
-  # The folder with schism.yaml and install-schism.sh.
+  # The folder with schism.yaml, install-schism.sh and as-root.bash.
   FOLDER: "mydb"
-  # The URL of schism's repository, with #TAG for a fixed release; or the path of the program in this repository.
+  # The URL of schism's repository, with #TAG or #COMMIT for a fixed one; or the path of the program in this repository.
   GET_SCHISM_FROM: ${{ vars.GET_SCHISM_FROM }}
+  # What is built if there is no release. An adapter needs no more. Add the name of a built-in target if you test one.
+  FEATURES: agent,ssh,vendored-openssl
 jobs:
   nightly:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 350
     steps:
       - uses: actions/checkout@v4
+      - name: restore the last build of schism
+        uses: actions/cache/restore@v4
+        with:
+          path: ${{ runner.temp }}/schism
+          key: schism-mydb-program-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: schism-mydb-program-
       - name: get schism
+        id: program
         run: |
           if [ -z "$GET_SCHISM_FROM" ]; then
             echo "::error::GET_SCHISM_FROM is empty: set it in this workflow, or as a variable of the repository"
             exit 1
           fi
-          sh "$FOLDER/install-schism.sh" "$GET_SCHISM_FROM" "$RUNNER_TEMP/schism"
+          sh "$FOLDER/install-schism.sh" --features "$FEATURES" "$GET_SCHISM_FROM" "$RUNNER_TEMP/schism"
           sudo install "$RUNNER_TEMP/schism/bin/schism" /usr/local/bin/
+          if [ -e "$RUNNER_TEMP/schism/new" ]; then echo built=true >>"$GITHUB_OUTPUT"; fi
+      - name: keep the build of schism
+        if: ${{ steps.program.outputs.built == 'true' }}
+        uses: actions/cache/save@v4
+        with:
+          path: ${{ runner.temp }}/schism
+          key: schism-mydb-program-${{ github.run_id }}-${{ github.run_attempt }}
       - name: get what labs and partitions need
         run: |
           if ! dpkg-query --show --showformat '${Status}\n' openssh-server nftables iproute2 | grep -c 'ok installed' | grep -qx 3; then
@@ -48,21 +64,21 @@ jobs:
           path: ${{ env.FOLDER }}/runs/hunts
           key: schism-mydb-memory-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: schism-mydb-memory-
-      # Faults need root. Without --preserve-env, sudo would drop the variables for annotations and the summary, and your secrets.
+      # Faults need root. Plain sudo would drop the variables for annotations and the summary, and your secrets.
       - name: run
         working-directory: ${{ env.FOLDER }}
-        run: sudo --preserve-env env "PATH=$PATH" schism run
+        run: exec bash as-root.bash schism run
       - name: hunt
         id: hunt
         if: ${{ !cancelled() && steps.database.outcome == 'success' }}
         working-directory: ${{ env.FOLDER }}
         env:
           BUDGET: ${{ inputs.budget || '30m' }}
-        run: sudo --preserve-env env "PATH=$PATH" schism hunt --budget "$BUDGET"
+        run: exec bash as-root.bash schism hunt --budget "$BUDGET"
       - name: undo the faults of a cancelled run
         if: ${{ cancelled() && steps.database.outcome == 'success' }}
         working-directory: ${{ env.FOLDER }}
-        run: sudo --preserve-env env "PATH=$PATH" schism heal
+        run: exec bash as-root.bash schism heal
       - name: show the hunt's bugs in the summary
         if: ${{ always() && steps.hunt.outcome == 'failure' }}
         working-directory: ${{ env.FOLDER }}

@@ -1,6 +1,6 @@
 # A nightly run on Kubernetes 1.33 or newer: four pods each run a part (a shard) of the cases of schism.yaml. A fifth pod merges
 # their runs.
-# 1. Replace `schism:latest` with an image that contains schism. `.ci/packages` writes a Containerfile for such an image.
+# 1. Replace `schism:latest` with an image that contains schism. `.ci/packages` makes such an image.
 # 2. Make your schism.yaml available to the pods:
 #      kubectl create configmap schism-config --from-file=schism.yaml
 # 3. Run `kubectl create -f kubernetes.yaml`. The merged runs and their index.html end up in the folder `runs` of the volume.

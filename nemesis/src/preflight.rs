@@ -116,6 +116,7 @@ pub fn preflight(
 /// The faults that can be confined to one container, without affecting the rest of its host.
 const IN_CONTAINERS: &[Kind] = &[
     Kind::Partition,
+    Kind::Packets,
     Kind::Kill,
     Kind::Pause,
     Kind::Terminate,
@@ -172,7 +173,7 @@ impl Case<'_> {
             true => case.refuse(
                 "it would affect the whole machine that hosts the containers",
                 format!(
-                    "use {}, or nodes that are not containers",
+                    "use {}; or run the image in a lab, which has every fault: --compose FILE --lab 3",
                     words(IN_CONTAINERS)
                 ),
             ),

@@ -21,7 +21,7 @@ pub use self::{
 use crate::{
     across::{Ending, Fingerprint, POLICY},
     escape::{PROSE, inert},
-    number::count,
+    number::{count, short_digests},
 };
 
 /// The largest number of moments, of clusters and of each sort of lead that the page lists.
@@ -64,6 +64,8 @@ pub struct Hunt {
     pub leads: Vec<Lead>,
     /// The tries on real filesystems of the bugs that need a power failure, by their ids.
     pub filesystems: BTreeMap<String, Trials>,
+    /// Whether all runs used the same servers, with the data that earlier runs left.
+    pub reuses_nodes: bool,
 }
 
 /// Warnings of one kind about the nodes: like lines in their logs, or failures that were excused and have like last words.
@@ -205,6 +207,16 @@ impl Bug {
 }
 
 impl Hunt {
+    /// Returns how often a bug appeared again, in words.
+    pub fn rate(&self, bug: &Bug) -> String {
+        match (bug.hits, bug.tries) {
+            (hits, tries @ 1..) if self.reuses_nodes => {
+                format!("seen again in {hits} of {tries} tries on the same servers and data")
+            }
+            _ => bug.rate(),
+        }
+    }
+
     /// Returns the number of entries with this standing.
     pub fn count(&self, standing: Standing) -> u64 {
         self.bugs.iter().filter(|b| b.standing == standing).count() as u64
@@ -237,7 +249,7 @@ impl Hunt {
             (0, _) => "no new bug found".to_owned(),
             (n, _) => count(n, "bug", "bugs"),
         };
-        let version = self.version.as_deref().unwrap_or_default();
+        let version = short_digests(self.version.as_deref().unwrap_or_default());
         let found = format!("{bugs} in {} {version}", self.system);
         let until = match self.stopped && self.count(Standing::New) == 0 {
             true => " before the hunt was stopped",

@@ -69,6 +69,18 @@ pub fn list<S: AsRef<str>>(items: &[S]) -> String {
     }
 }
 
+/// Cuts the digests of images in a text to twelve digits, as container engines show them.
+pub(crate) fn short_digests(text: &str) -> String {
+    let parts = text.split("sha256:").enumerate();
+    let parts = parts.map(|(at, part)| match part.split_at_checked(64) {
+        Some((hex, rest)) if at > 0 && hex.bytes().all(|it| it.is_ascii_hexdigit()) => {
+            format!("{}{rest}", &hex[..12])
+        }
+        _ => part.to_owned(),
+    });
+    Vec::from_iter(parts).join("sha256:")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

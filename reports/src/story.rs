@@ -24,7 +24,7 @@ fn what_ran(report: &Report) -> String {
     let mut subject = match (meta.target.as_str(), &meta.target_version) {
         ("", _) => "The system".to_owned(),
         (target, None) => target.to_owned(),
-        (target, Some(version)) => format!("{target} {version}"),
+        (target, Some(version)) => format!("{target} {}", crate::number::short_digests(version)),
     };
     match meta.nodes.len() {
         0 => {}

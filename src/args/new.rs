@@ -17,6 +17,7 @@ Examples:
     schism new stack --model python       creates stack.py, for schism check --model ./stack.py
     schism new --node python              creates node.py, for schism run --program ./node.py")]
 #[command(group(clap::ArgGroup::new("how").required(true).multiple(true).args(["http", "stdio", "workload", "model", "node"])))]
+#[command(group(clap::ArgGroup::new("servers").args(["launch", "compose"])))]
 pub(crate) struct NewArgs {
     /// Name of the database and of the new folder: lowercase letters, digits and hyphens.
     #[arg(required_unless_present = "node")]
@@ -39,16 +40,16 @@ pub(crate) struct NewArgs {
     /// Command that starts one node in a lab, with placeholders such as {address} and {data}; see schism man adapter.yaml.
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["model", "node"], help_heading = "Nightly workflow")]
     pub(crate) launch: Option<String>,
-    /// Number of nodes that --launch starts. Default: 3.
-    #[arg(long, value_name = "N", requires = "launch", conflicts_with_all = ["compose", "model", "node"], value_parser = value_parser!(u8).range(1..=i64::from(lab::MAX_NODES)), help_heading = "Nightly workflow")]
+    /// Number of nodes that --launch starts. Default: 3. With --compose, the members' images run in a lab of this size.
+    #[arg(long, value_name = "N", requires = "servers", conflicts_with_all = ["model", "node"], value_parser = value_parser!(u8).range(1..=i64::from(lab::MAX_NODES)), help_heading = "Nightly workflow")]
     pub(crate) lab: Option<u8>,
     /// Shell commands that the workflow runs first, in the root of your repository. With --launch, they install the database.
     /// Without --launch or --compose, they start it in the background.
     #[arg(long, value_name = "COMMANDS", value_parser = commands, conflicts_with_all = ["model", "node"], help_heading = "Nightly workflow")]
     pub(crate) setup: Option<String>,
     /// Where the workflow gets schism: the URL of schism's repository, with #TAG for a fixed release, or a copy of the program in
-    /// your repository. Default: the repository that released this program; if you built it yourself, the variable
-    /// GET_SCHISM_FROM of your repository.
+    /// your repository. Default: the repository from which this program came. If that is not known, schism asks; without a terminal,
+    /// the workflow reads the variable GET_SCHISM_FROM of your repository.
     #[arg(long, value_name = "URL|FILE", conflicts_with_all = ["model", "node"], help_heading = "Nightly workflow")]
     pub(crate) schism_from: Option<String>,
     /// Instead of an adapter, create a model in this language. A model is a program that decides which answers are correct.

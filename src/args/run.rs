@@ -50,8 +50,9 @@ pub(crate) struct RunArgs {
     /// Names of the Podman containers to use as nodes.
     #[arg(long, value_name = "NAME", num_args = 1.., help_heading = "Cluster", conflicts_with_all = ["lab", "node", "docker"])]
     pub(crate) podman: Vec<String>,
-    /// Compose file whose containers are the nodes. They are started for the run unless they are already running.
-    #[arg(long, value_name = "FILE", help_heading = "Cluster", conflicts_with_all = ["lab", "node", "docker", "podman"])]
+    /// Compose file whose containers are the nodes. They are started for the run unless they are already running. With --lab,
+    /// their images run in the lab instead, which has every fault.
+    #[arg(long, value_name = "FILE", help_heading = "Cluster", conflicts_with_all = ["node", "docker", "podman"])]
     pub(crate) compose: Option<PathBuf>,
     /// Host that runs the containers of --docker, --podman or --compose, as [USER@]HOST[:PORT]. schism logs in over SSH and calls
     /// the container engine there. The Compose file must be on that host.

@@ -28,6 +28,9 @@ pub(crate) struct ListArgs {
     /// For faults: a node, as [NAME=][USER@]HOST[:PORT]; repeat the flag for each node.
     #[arg(long, value_name = "NODE")]
     pub(crate) node: Vec<String>,
+    /// For faults: use the containers of this Compose file, or with --lab their images.
+    #[arg(long, value_name = "FILE", conflicts_with = "node")]
+    pub(crate) compose: Option<PathBuf>,
     /// User to log in as.
     #[arg(long, value_name = "USER")]
     pub(crate) ssh_user: Option<String>,

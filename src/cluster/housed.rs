@@ -1,11 +1,11 @@
-//! A system under test that schism did not start, but into which it can inject faults. They go through whatever runs the system: a
-//! container engine, Kubernetes, or a supervisor on the user's hosts.
+//! A system under test that its target does not start, but into which schism can inject faults. They go through whatever runs the
+//! system: a container engine, Kubernetes, a supervisor on the user's hosts, or a lab with the images of a Compose file.
 
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Container, Error, Excuse, Illness, Net, Node, Primaries, Processes, Replicas,
-    System,
+    Cluster, Command, Container, DataFiles, Error, Excuse, Illness, Net, Node, Primaries,
+    Processes, Replicas, System,
 };
 
 /// That which runs the servers of the nodes.
@@ -13,6 +13,22 @@ pub(crate) trait Housing: Send + Sync {
     /// Prepares the nodes for faults, before the run starts.
     fn prepare(&self, _cluster: &Cluster) -> Result<(), Error> {
         Ok(())
+    }
+    /// Returns whether the servers begin without data in [`start`](Self::start), and lose it in [`leave`](Self::leave).
+    fn is_ours(&self) -> bool {
+        false
+    }
+    /// Starts the servers, unless something else has.
+    fn start(&self, _cluster: &Cluster) -> Result<(), Error> {
+        Ok(())
+    }
+    /// Returns the images of the servers, as the end of a version names them.
+    fn images(&self) -> Option<String> {
+        None
+    }
+    /// Returns the folders of the servers' data, if faults may touch them.
+    fn data_files(&self) -> Option<&dyn DataFiles> {
+        None
     }
     /// Removes what [`prepare`](Self::prepare) has left on the nodes.
     fn leave(&self, _cluster: &Cluster) -> Result<(), Error> {
@@ -54,12 +70,16 @@ impl System for Housed {
         self.system.name()
     }
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        self.system.version(cluster)
+        match (self.system.version(cluster), self.housing.images()) {
+            (Ok(version), Some(images)) => Ok(format!("{version} {images}")),
+            (version, images) => images.map_or(version, Ok),
+        }
     }
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
         self.housing.prepare(cluster)
     }
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
+        self.housing.start(cluster)?;
         self.system.start(cluster)
     }
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
@@ -77,7 +97,13 @@ impl System for Housed {
         self.system.recovers_within()
     }
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
-        self.system.stop(cluster).and(self.housing.leave(cluster))
+        match self.housing.is_ours() {
+            true => self.housing.leave(cluster),
+            false => self.system.stop(cluster).and(self.housing.leave(cluster)),
+        }
+    }
+    fn data_files(&self) -> Option<&dyn DataFiles> {
+        self.housing.data_files()
     }
     fn client_port(&self, node: &Node) -> u16 {
         self.system.client_port(node)

@@ -181,8 +181,16 @@ fn check(
         true => ", but some calls could not be judged",
         false => "",
     };
-    terminal.print(&match bad {
-        0 => format!("\n{}: all {looked} checks passed{as_far}\n", file.name),
+    let untested = all
+        .iter()
+        .filter(|(_, c)| c.saw.starts_with(conformance::NOT_TESTED));
+    terminal.print(&match (bad, untested.count()) {
+        (0, 0) => format!("\n{}: all {looked} checks passed{as_far}\n", file.name),
+        (0, untested) => format!(
+            "\n{}: {looked} checks passed{as_far}, {untested} not tested: see for yourself that a call whose answer is lost is \
+             reported as info, and is not sent again\n",
+            file.name
+        ),
         _ => format!(
             "\n{}: {bad} of {looked} checks failed: do not trust verdicts from this adapter\n",
             file.name
@@ -293,6 +301,17 @@ fn attempt(args: &AdapterTryArgs, terminal: &Terminal) -> Result<Exit, Failure> 
         if args.call == PREPARE {
             let prepared = workload.prepare(&mut client, value).await;
             return prepared.map(|_| None).map_err(Failure::infrastructure);
+        }
+        // If it fails, the call shows why.
+        if workload
+            .prepare(&mut client, workload.settings())
+            .await
+            .is_err()
+        {
+            client = target
+                .open_for(&node, workload.name)
+                .await
+                .map_err(Failure::infrastructure)?;
         }
         let asked = workload.ask(&mut client, &args.call, key, value);
         match tokio::time::timeout(PATIENCE, asked).await {

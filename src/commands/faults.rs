@@ -44,6 +44,7 @@ fn look(what: &str, args: &ListArgs, terminal: &Terminal) -> Result<Looked, Fail
         what: vec![what.to_owned()],
         lab: args.lab.clone(),
         node: args.node.clone(),
+        compose: args.compose.clone(),
         ssh_user: args.ssh_user.clone(),
         ssh_key: args.ssh_key.clone(),
         known_hosts: args.known_hosts.clone(),

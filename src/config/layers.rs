@@ -193,13 +193,17 @@ impl Layers {
             Ok(nodes) => Value::from(nodes),
             Err(_) => Value::from(lab.as_str()),
         });
-        set("--lab", "cluster.lab", lab)?;
+        set("--lab", "cluster.lab", lab.clone())?;
         let nodes = (!args.node.is_empty()).then(|| Value::from(args.node.clone()));
         set("--node", "cluster.nodes", nodes)?;
         let names = |all: &[String]| (!all.is_empty()).then(|| Value::from(all.to_vec()));
         set("--docker", "cluster.docker", names(&args.docker))?;
         set("--podman", "cluster.podman", names(&args.podman))?;
         set("--compose", "cluster.compose", path(&args.compose))?;
+        let both = lab.zip(path(&args.compose)).map(|(lab, compose)| {
+            Mapping::from_iter([("lab".into(), lab), ("compose".into(), compose)]).into()
+        });
+        set("--lab", "cluster", both)?;
         set(
             "--engine-host",
             "cluster.engine_host",
@@ -484,6 +488,9 @@ const WAYS: [&str; 6] = ["lab", "nodes", "docker", "podman", "compose", "pods"];
 /// The keys in [`WAYS`] that use a container engine. Setting any other key of `WAYS` removes `engine_host`.
 const WITH_ENGINE: [&str; 3] = ["docker", "podman", "compose"];
 
+/// The keys in [`WAYS`] that go together if they are set together. After that, either can be changed alone.
+const COMPOSED: [&str; 2] = ["lab", "compose"];
+
 /// Maps that are replaced as a whole.
 pub(super) const WHOLE: [&str; 2] = ["faults", "schedule"];
 
@@ -515,7 +522,9 @@ pub(super) fn merge(
                 let name = key.as_str().unwrap_or_default().to_owned();
                 match (path, name.as_str()) {
                     ("cluster", key) if WAYS.contains(&key) => {
-                        let others = WAYS.iter().filter(|other| **other != key);
+                        let is_set = |key: &&str| tree.get(*key).is_some_and(|it| !it.is_null());
+                        let is_pair = COMPOSED.contains(&key) && COMPOSED.iter().all(is_set);
+                        let others = WAYS.iter().filter(|other| **other != key && !is_pair);
                         for other in others.filter(|other| !said.contains(**other)) {
                             tree.remove(*other);
                         }

@@ -137,6 +137,8 @@ pub(crate) enum NodeSource {
     Supervised,
     /// Containers or pods, in which the system already runs.
     Containers,
+    /// A lab, on whose nodes schism starts the members of a Compose file.
+    Composed,
     /// Servers that are already running. Schism only sends calls to them, and does not control them.
     Attached,
 }
@@ -146,6 +148,8 @@ impl NodeSource {
         let (cluster, target) = (&config.cluster, &config.target);
         if cluster.has_containers() {
             Self::Containers
+        } else if cluster.compose.is_some() {
+            Self::Composed
         } else if cluster.supervised.is_some() {
             Self::Supervised
         } else if cluster.lab.is_some() || !cluster.nodes.is_empty() {
@@ -233,7 +237,7 @@ pub(crate) struct ClusterConfig {
     /// Podman containers, by name.
     #[serde(deserialize_with = "listed::listed")]
     pub(crate) podman: Vec<String>,
-    /// The Compose file of the containers.
+    /// The Compose file of the containers. With `lab`, their images run there.
     pub(crate) compose: Option<PathBuf>,
     /// The host of the container engine, if that is another machine.
     pub(crate) engine_host: Option<NodeSpec>,
@@ -256,7 +260,7 @@ impl ClusterConfig {
     /// Returns true if the nodes are containers.
     pub(crate) fn has_containers(&self) -> bool {
         let named = !self.docker.is_empty() || !self.podman.is_empty();
-        named || self.compose.is_some() || self.pods.is_some()
+        named || self.compose.is_some() && self.lab.is_none() || self.pods.is_some()
     }
 
     /// Returns which of the keys that select the nodes (`lab`, `nodes`, `docker` …) are set.
@@ -266,7 +270,7 @@ impl ClusterConfig {
             ("nodes", !self.nodes.is_empty()),
             ("docker", !self.docker.is_empty()),
             ("podman", !self.podman.is_empty()),
-            ("compose", self.compose.is_some()),
+            ("compose", self.compose.is_some() && self.lab.is_none()),
             ("pods", self.pods.is_some()),
         ];
         let said = said.into_iter().filter(|(_, said)| *said);

@@ -15,9 +15,10 @@ use super::{Layers, explain};
 use crate::registry;
 
 /// The keys that name a file or a folder of this machine, apart from the adapter.
-const PATHS: [&str; 9] = [
+const PATHS: [&str; 10] = [
     "schedule.crashes.state",
     "target.binaries",
+    "target.image",
     "target.upgrade_to",
     "target.ca",
     "target.cert",
@@ -59,7 +60,8 @@ pub(super) fn resolve(dir: &Path, tree: &mut Value) -> Vec<String> {
     for key in PATHS.into_iter().filter(|_| dir != Path::new("")) {
         if let Some(Value::String(path)) = key.split('.').try_fold(&mut *tree, Value::get_mut)
             // Without a slash, `upgrade_to` is a version.
-            && (key != "target.upgrade_to" || path.contains('/'))
+            && (key != "target.upgrade_to" || path.contains('/') || image::is_path(path))
+            && (key != "target.image" || image::is_path(path))
             && let Ok(whole) = std::path::absolute(dir.join(&*path))
             && !path.is_empty()
             && whole.exists()

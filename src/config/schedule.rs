@@ -157,10 +157,10 @@ impl Config {
                         own.join(", ")
                     ),
                 )
-            } else if lab != Some(&LabChoice::Nodes(1)) {
+            } else if lab != Some(&LabChoice::Nodes(1)) || self.cluster.compose.is_some() {
                 (
                     "schedule",
-                    "a sweep drops the tables of one server that schism starts; add --lab 1"
+                    "a sweep drops the tables of one server that schism starts; add --lab 1, without a Compose file"
                         .to_owned(),
                 )
             } else if !kinds.is_empty() {

@@ -33,7 +33,9 @@ impl Layers {
         if pods {
             self.replace_default("faults", FOR_PODS);
         }
-        let of_target = target_of(&self.tree).map_or(&[][..], |target| target.run_defaults());
+        let of_target = target_of(&self.tree)
+            .map(|target| target.run_defaults())
+            .unwrap_or_default();
         let schedule = &self.tree["schedule"];
         let all = [
             (CRASHES, &FOR_CRASHES),

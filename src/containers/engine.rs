@@ -82,7 +82,7 @@ pub(super) fn compose(machine: &Machine, file: &Path) -> Result<Vec<String>, Fai
         Some(docker) => words.extend([docker, "compose".to_owned()]),
         None => words.push(machine.program("docker-compose")?.ok_or_else(|| {
             Failure::infrastructure(format!(
-                "no containers of {} exist, and there is neither `docker compose` nor docker-compose to start them",
+                "there is neither `docker compose` nor docker-compose for {}",
                 file.display()
             ))
         })?),

@@ -1,8 +1,9 @@
 //! Lets a run use containers as its nodes. Schism installs and configures nothing in them. Clients use the system that already
-//! runs there, and faults act on the containers.
+//! runs there, and faults act on the containers. Only [`lab`] differs: it runs their images without an engine.
 
 mod engine;
 mod inspect;
+pub(crate) mod lab;
 mod machine;
 mod members;
 pub(crate) mod pods;

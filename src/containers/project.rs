@@ -192,7 +192,11 @@ fn command(compose: &[String], words: &[&str]) -> Command {
     command.root().deadline(PATIENCE)
 }
 
-fn said(machine: &Machine, compose: &[String], words: &[&str]) -> Result<String, Failure> {
+pub(super) fn said(
+    machine: &Machine,
+    compose: &[String],
+    words: &[&str],
+) -> Result<String, Failure> {
     let said = machine.exec(&command(compose, words))?;
     match said.success() {
         true => Ok(said.text()),

@@ -112,6 +112,7 @@ pub(crate) fn provision(
         (TargetKind::Embedded, _) => embedded(entry, config),
         (TargetKind::Program, _) => simulated(entry, config),
         (_, NodeSource::Containers) => contained(entry, config, ui),
+        (_, NodeSource::Composed) => composed(entry, config, ui),
         (TargetKind::Product, NodeSource::Attached) => served(config, ui),
         (TargetKind::Product, _) => product(entry, config, ui),
         (TargetKind::Adapter, NodeSource::Attached) => attached(config, ui),
@@ -141,7 +142,7 @@ fn embedded(entry: &RegisteredTarget, config: &Config) -> Result<Provisioned, Fa
 pub(crate) fn only_here(config: &Config, what: &str) -> Result<(), Failure> {
     let elsewhere = match config.source {
         NodeSource::Machines | NodeSource::Supervised => " and does not support --lab or --node",
-        NodeSource::Containers => ", not in containers",
+        NodeSource::Containers | NodeSource::Composed => ", not in containers",
         NodeSource::Unnamed | NodeSource::Attached => return Ok(()),
     };
     Err(Failure::usage(format!(
@@ -269,6 +270,26 @@ fn contained(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provi
     Ok(provisioned)
 }
 
+/// Prepares the members of a Compose file, to run on the nodes of a lab.
+fn composed(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
+    let members = containers::lab::Members::read(&config.cluster, usual_port(entry, config)?, ui)?;
+    let (access, lab) = nodes(config, ui, || Ok(()))?;
+    let cluster = access.connect()?;
+    have_tools(&cluster)?;
+    let housing = members.on(cluster.nodes())?;
+    let at = housing.addresses();
+    let mut provisioned = housed(
+        entry,
+        config,
+        (cluster, access),
+        at,
+        Arc::new(housing),
+        None,
+    )?;
+    (provisioned.space, provisioned.held._lab) = (None, lab);
+    Ok(provisioned)
+}
+
 /// Prepares a system that a supervisor runs on the user's hosts. Schism does not install the system, and does not touch its files.
 fn supervised(
     entry: &RegisteredTarget,
@@ -330,6 +351,8 @@ fn housed(
         TargetKind::Adapter => Some(adapter_file(config)?),
         TargetKind::Embedded | TargetKind::Product | TargetKind::Program => None,
     };
+    // The labs that try crash states must agree on the names of the data.
+    let is_ours = housing.is_ours();
     let around = |system: &Arc<dyn System>, each| -> Arc<dyn System> {
         Arc::new(Housed {
             system: Arc::clone(system),
@@ -352,7 +375,10 @@ fn housed(
             let each = vec![Arc::clone(&system)];
             let around = around(&system, each);
             Provisioned {
-                service: target.keys_from(fresh_keys()).service(around),
+                service: match is_ours {
+                    true => target.service(around),
+                    false => target.keys_from(fresh_keys()).service(around),
+                },
                 cluster,
                 access,
                 adapter: Some(Arc::clone(file)),
@@ -374,6 +400,9 @@ fn housed(
             }
             let names: Vec<String> = names.collect();
             let mut space = Space::new(&target).named(names.clone());
+            if is_ours {
+                space.name = "schism".to_owned();
+            }
             let service = space.service()?;
             let around = around(service.system(), space.each()?);
             if let Some(own) = own {

@@ -24,9 +24,15 @@ pub(crate) fn fetch_for(config: &mut Config, layers: &mut Layers, ui: &Ui) -> Re
     let Some(release) = entry.and_then(|entry| entry.release(&target.options)) else {
         return Ok(());
     };
+    let release = release?;
+    if release.is_image() && config.cluster.lab.is_none() {
+        return Err(Failure::usage(
+            "an image runs only in a lab: use --lab 3 (as root) in place of hosts",
+        ));
+    }
     let signals = Signals::watch()?;
     let _ear = signals.listen()?;
-    let fetched = release?.fetch(&|line| {
+    let fetched = release.fetch(&|line| {
         ui.note(line);
         signals.exit().is_none()
     });

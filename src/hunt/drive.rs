@@ -171,8 +171,10 @@ impl<'a> Drive<'a> {
         hunt.shard = terms.shard.map(|shard| format!("shard {shard}"));
         let seed = terms.seed.derive(hunt.shard.as_deref().unwrap_or_default());
         hunt.covered = Some(swarm.ground());
+        hunt.reuses_nodes = swarm.reuses_nodes();
         hunt.upgrade_to = swarm.release("upgrade_to").map(str::to_owned);
-        let release = swarm.release("version").or(swarm.release("binaries"));
+        let chosen = ["version", "binaries", "image"].map(|option| swarm.release(option));
+        let release = chosen.into_iter().flatten().next();
         let record = Record::new(hunt, release.unwrap_or_default().to_owned());
         let mut earlier = record::read_all(&store, terminal);
         earlier.retain(|other| other.is_like(&record));
@@ -190,6 +192,7 @@ impl<'a> Drive<'a> {
             record.hunt.seed,
             record.hunt.id,
         ));
+        swarm.limits().iter().for_each(|it| screen.note(it));
         let state = State {
             tally: Tally::new(record, seed, &earlier, known),
             doing: vec![String::new(); jobs as usize],
@@ -507,7 +510,7 @@ impl<'a> Drive<'a> {
             self.screen.say(&warning);
         }
         self.screen.emit("bug", json!(bug));
-        let (title, rate) = (inert(&bug.title, 200), bug.rate());
+        let (title, rate) = (inert(&bug.title, 200), hunt.rate(bug));
         let trials = hunt
             .trials(bug)
             .map(|it| format!("; {}", inert(&it.words(), 500)));

@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use checkers::Finding;
 use generator::Seed;
 use history::Nanos;
 use nemesis::Filesystem;
@@ -13,7 +14,7 @@ use super::record::path_of;
 use crate::{
     config::{DEFAULT_FILE, Layers},
     output::terminal::Terminal,
-    publish::{bug, rate::Rate},
+    publish::{bug, rate::Rate, rejudge},
     repeat::{
         outcome::{Outcome, Symptom},
         replay::{Replay, Tried},
@@ -51,6 +52,8 @@ pub(super) struct Examined {
     rate: Rate,
     /// The run with the bug's files.
     dir: RunDir,
+    /// The finding with which its `bug.md` begins.
+    shown: Option<Finding>,
     recipe: String,
     moments: Vec<String>,
     /// The tries on real filesystems, if the bug needs a power failure.
@@ -100,7 +103,7 @@ pub(super) fn examine(
         tries: search.made,
     };
     let is_state = whole.is_of_crashes();
-    let (replay, rate, dir, number) = match search.best {
+    let (mut replay, rate, dir, number) = match search.best {
         // Its tries start on the directories of the first run.
         Some(best) if is_state => {
             discard(&best.shown.dir, terminal)?;
@@ -124,6 +127,17 @@ pub(super) fn examine(
                 .extend(each.map(|it| trial(&replay, *it, &attempt, terminal)));
             trials
         });
+    let report = rejudge::run(&dir, terminal)?.report;
+    let shown = report.findings.iter().find(|it| Some(it.number) == number);
+    let shown = shown.map(|it| it.finding.clone());
+    // A fault that began after the violation has not caused it.
+    if let (Some(finding), Ok(mut lines)) = (&shown, replay.script()) {
+        let all = lines.len();
+        lines.retain(|it| it.at.is_none_or(|at| at.0 <= finding.until.since(Nanos(0))));
+        if lines.len() < all {
+            replay.set_script(lines)?;
+        }
+    }
     let learned = bug::Learned {
         rate: Some(rate),
         recipe: Some(replay.recipe(&bug::recipe_file(&dir))?),
@@ -143,6 +157,7 @@ pub(super) fn examine(
     Ok(Some(Examined {
         rate,
         dir,
+        shown,
         recipe,
         moments,
         trials,
@@ -190,6 +205,10 @@ impl Examined {
         hunt.filesystems
             .extend(self.trials.clone().map(|it| (bug.id.to_string(), it)));
         bug.run = path_of(&self.dir);
+        if let Some(shown) = &self.shown {
+            (bug.title, bug.explanation) = (shown.title.clone(), shown.explanation.clone());
+            bug.code.clone_from(&shown.code);
+        }
         bug.recipe = Some(self.recipe.clone());
         if self.rate.hits > 0 {
             bug.standing = Standing::New;

@@ -124,7 +124,7 @@ pub(super) fn entry(hunt: &Hunt, bug: &Bug, runs: &Path) -> String {
     if matches!(bug.standing, Standing::New | Standing::Doubtful) {
         lines.push(format!("    {}", bug.explanation));
         lines.extend(bug.moments.iter().map(|it| format!("    moment  {it}")));
-        lines.push(format!("    rate    {}", bug.rate()));
+        lines.push(format!("    rate    {}", hunt.rate(bug)));
         lines.extend(
             hunt.trials(bug)
                 .map(|it| format!("    disks   {}", it.words())),

@@ -77,7 +77,8 @@ impl Setup {
 
     /// Returns whether the server is new enough for a fault or a workload. `version` is that of the server, if it is known.
     pub(super) fn is_ready_for(&self, name: &str, version: Option<&str>) -> bool {
-        let numbers = |text: &str| Version::new(text).numbers();
+        let numbers =
+            |text: &str| Version::new(text.split("(image ").next().unwrap_or_default()).numbers();
         let since = self.since.get(name);
         since.is_none_or(|first| version.is_some_and(|it| numbers(it) >= numbers(first)))
     }

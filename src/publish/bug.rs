@@ -249,7 +249,8 @@ fn describe(config: &Config, facts: &mut Facts) {
         }
         NodeSource::Machines => "separate hosts",
         NodeSource::Supervised => "hosts on which the servers were already running",
-        NodeSource::Containers => "containers",
+        NodeSource::Containers => "containers, which keep their volumes from one run to the next",
+        NodeSource::Composed => "the images of a Compose file, in Linux namespaces on one machine",
         NodeSource::Attached => "servers that were already running",
     }
     .to_owned();

@@ -265,7 +265,7 @@ mod tests {
         ),
     ];
 
-    const SUDO: &str = "sudo --preserve-env env \"PATH=$PATH\" ";
+    const SUDO: &str = "exec bash as-root.bash ";
 
     /// Collects every text that a shell runs: `run` in GitHub's steps, `script` in GitLab's jobs.
     fn scripts(value: &Value, all: &mut Vec<String>) {

@@ -69,6 +69,40 @@ fn an_adapter_does_the_work_of_an_operator() {
 }
 
 #[test]
+#[ignore = "needs root, sshd, nft, etcd, etcdctl and python3"]
+fn a_client_may_follow_the_leader_but_not_lie() {
+    let _alone = root::alone(&["etcd", "etcdctl", "python3"]);
+    let shell = Shell::new();
+    shell.write("follower.py", include_str!("files/follower.py"));
+    let launch = &ETCD[ETCD.find("settings:").expect("the key")..];
+    let test = |words: &str| {
+        shell.write(
+            "etcd.yaml",
+            &format!("adapter: follower\nport: 2379\nstdio: python3 follower.py {words}\n{launch}"),
+        );
+        tested(&shell, "etcd.yaml", &["--lab", "3"]).1
+    };
+    let checks = test("");
+    assert_eq!(bad(&checks), [""; 0], "{checks:#?}");
+    let untested = checks.iter().filter(|it| {
+        it["saw"]
+            .as_str()
+            .is_some_and(|it| it.starts_with("not tested"))
+    });
+    let untested = Vec::from_iter(untested.map(|it| &it["name"]));
+    assert_eq!(
+        untested,
+        [
+            "keeps the deadline",
+            "reconnects",
+            "workers are independent",
+            "lie drill"
+        ]
+    );
+    assert_eq!(bad(&test("lie")), ["lie drill"]);
+}
+
+#[test]
 #[ignore = "needs root, sshd, nft, etcd and etcdctl"]
 fn an_adapter_is_tested_against_a_cluster() {
     let _alone = root::alone(&["etcd", "etcdctl"]);

@@ -6,7 +6,7 @@ use super::job::{Job, prepare, release, stand_in};
 use crate::support::{NOTHING, Shell};
 
 /// "Builds" a program that prints the file `edition` of its source.
-const CARGO: &str = r#"echo "$*" >>~/builds
+pub(super) const CARGO: &str = r#"echo "$*" >>~/builds
 while [ $# -gt 0 ]; do
   case $1 in --path) source=$2 ;; --root) root=$2 ;; esac
   shift
@@ -133,6 +133,10 @@ fn the_installer_builds_a_repository_without_releases_and_refuses_what_is_no_sou
     install("file://$HOME/none")
         .code(1)
         .says("cannot fetch the source");
+    // Nothing listens at this port, which says nothing about releases.
+    install("http://127.0.0.1:1/schism")
+        .code(1)
+        .says("cannot be reached");
     install("~/action/LICENSE")
         .code(2)
         .says("neither a file nor a URL");

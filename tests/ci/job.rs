@@ -276,7 +276,7 @@ impl Job {
         match action {
             "actions/checkout@v4" => "git clone --quiet ~/origin .".to_owned(),
             "actions/cache/save@v4" => {
-                format!("mkdir ~/cache/{key}; cp -rT '{path}' ~/cache/{key}")
+                format!("mkdir ~/cache/{key}; tar -C '{path}' -c . | tar -C ~/cache/{key} -x")
             }
             "actions/cache/restore@v4" => {
                 let entries = fs::read_dir(self.home.join("cache"))
@@ -288,7 +288,7 @@ impl Job {
                     |it: &String| it == key || prefix.is_some_and(|prefix| it.starts_with(prefix));
                 keys.filter(fits).max().map_or_else(String::new, |found| {
                     let hit = found == key;
-                    format!("mkdir -p '{path}'; cp -rT ~/cache/{found} '{path}'; echo cache-hit={hit} >>\"$GITHUB_OUTPUT\"")
+                    format!("mkdir -p '{path}'; tar -C ~/cache/{found} -c . | tar -C '{path}' -x; echo cache-hit={hit} >>\"$GITHUB_OUTPUT\"")
                 })
             }
             "actions/upload-artifact@v4" => {

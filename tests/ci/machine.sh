@@ -1,7 +1,8 @@
 #!/bin/sh
 # Makes a fresh machine for a job, prints `ready`, and keeps the machine until standard input ends. Run it as process 1 of new
 # namespaces. The machine has the packages of this one, but no schism, no network and none of the users' files. Its changes stay in
-# memory. It has a user `runner` with sudo, whose home is $1: the only folder that it shares with this machine.
+# memory. It has a user `runner` with sudo, whose home is $1: the only folder that it shares with this machine. If that folder has a file
+# like-ubuntu-26.04, the machine has sudo-rs and uutils, which `.ci/run nightly` installs.
 set -eu
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 home=$1
@@ -10,6 +11,14 @@ mkdir /mnt/upper /mnt/work /mnt/root
 mount -t overlay -o lowerdir=/,upperdir=/mnt/upper,workdir=/mnt/work none /mnt/root
 cd /mnt/root
 rm -f usr/bin/schism usr/local/bin/schism
+if [ -e "$home/like-ubuntu-26.04" ]; then
+  install -m 4755 /opt/schism-sudo-rs/bin/sudo usr/bin/sudo
+  for program in /usr/lib/cargo/bin/coreutils/*; do
+    for folder in usr/bin usr/sbin; do
+      [ ! -e "$folder/${program##*/}" ] || ln -sf "$program" "$folder/${program##*/}"
+    done
+  done
+fi
 mount --rbind /dev dev
 mount --rbind /sys sys
 mount -t proc none proc

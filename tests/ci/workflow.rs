@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path};
 
-use super::job::{Job, SOURCE, prepare, release, yaml};
+use super::job::{Job, SOURCE, prepare, release, stand_in, yaml};
 use crate::support::{Shell, ended, needs, root};
 
 const WORKFLOW: &str = ".github/workflows/schism-kv.yml";
@@ -41,7 +41,7 @@ fn read(path: &Path) -> String {
 #[ignore = "needs git"]
 fn a_workflow_that_lacks_a_setting_says_so_when_it_is_written_and_when_it_runs() {
     let shell = Shell::new();
-    prepare(shell.path(), r#"git init --quiet origin && cd origin && "$PROGRAM" new kv --http localhost:7000 && commit"#)
+    prepare(shell.path(), r#"git init --quiet origin && cd origin && GIT_DIR=none "$PROGRAM" new kv --http localhost:7000 && commit"#)
         .says("TO DO: it does not know where to get schism")
         .says("TO DO: it does not know how to get kv going");
     let job =
@@ -51,6 +51,51 @@ fn a_workflow_that_lacks_a_setting_says_so_when_it_is_written_and_when_it_runs()
         .says("::error::GET_SCHISM_FROM is empty");
     job.passes_except(&["get schism"]);
     assert!(job.step("hunt").is_none());
+}
+
+#[test]
+#[ignore = "needs git and curl"]
+fn without_a_release_the_workflow_builds_what_it_needs_from_the_origin_once_for_each_commit() {
+    let shell = Shell::new();
+    let home = shell.path();
+    // The clone in which this schism was built seems to have the remote of `source`.
+    let made = r#"git init --quiet source && cd source && echo first >edition && commit
+        git remote add origin git@example.org:owner/schism.git
+        git init --quiet ../origin && cd ../origin
+        GIT_DIR=$OLDPWD/.git "$PROGRAM" new kv --workload bank && commit"#;
+    prepare(home, made).says("it gets schism from https://example.org/owner/schism.git");
+    prepare(
+        home,
+        r#"cd origin && sed -i "s|https://example.org/.*git|file://$OLDPWD/source|" .github/workflows/* && commit"#,
+    );
+    assert!(!read(&home.join("origin/kv/schism.yaml")).contains("workload:"));
+    stand_in(home, "cargo", super::action::CARGO);
+    // The job ends at the next step that needs root.
+    stand_in(home, "sudo", r#"[ "$1" = install ]"#);
+    stand_in(home, "dpkg-query", "");
+    for (number, edition, builds) in [
+        (1, "first", 1),
+        (2, "first", 1),
+        (3, "second", 2),
+        (4, "second", 2),
+    ] {
+        prepare(
+            home,
+            &format!("cd source && echo {edition} >edition && {{ git diff --quiet || commit; }}"),
+        );
+        let job = Job::here(home, number).workflow(&home.join("origin").join(WORKFLOW), "nightly");
+        job.ran("get schism")
+            .code(0)
+            .says(&format!("{edition}: built from commit"));
+        let built = read(&home.join("builds"));
+        assert_eq!(
+            built
+                .matches("--no-default-features --features agent,ssh,vendored-openssl ")
+                .count(),
+            builds,
+            "{built}"
+        );
+    }
 }
 
 #[test]
@@ -84,7 +129,7 @@ fn the_workflow_is_written_to_the_root_of_the_repository_with_paths_from_there()
     assert_eq!(workflow["env"]["FOLDER"], "my tests/kv");
     assert_eq!(workflow["env"]["GET_SCHISM_FROM"], "deploy/schism");
     let commands = "make mydb\n  make test\ndocker compose --file 'deploy/mydb compose.yaml' up --detach --build\n";
-    assert_eq!(workflow["jobs"]["nightly"]["steps"][3]["run"], commands);
+    assert_eq!(workflow["jobs"]["nightly"]["steps"][5]["run"], commands);
     let config = yaml(&shell.path().join("my tests/kv/schism.yaml"));
     assert_eq!(
         config["cluster"]["compose"],
@@ -175,18 +220,54 @@ mod nightly {
     #[test]
     #[ignore = "needs root, sshd, nft, sudo and python3"]
     fn the_workflow_builds_the_database_injects_faults_and_reports_what_it_finds() {
-        let _alone = root::alone(&["python3"]);
+        builds_injects_and_reports(&Shell::new());
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, python3, sudo-rs and uutils"]
+    fn so_it_does_with_sudo_rs_and_uutils() {
         let shell = Shell::new();
+        shell.write("like-ubuntu-26.04", "");
+        builds_injects_and_reports(&shell);
+        let job = Job::on_fresh_machine(shell.path(), 2);
+        job.shell("sudo --version; sync --help", &job.env)
+            .says("sudo-rs");
+        job.shell("readlink -f /usr/bin/sync", &job.env)
+            .says("coreutils");
+        cancels(&job);
+    }
+
+    #[test]
+    #[ignore = "needs root and sudo"]
+    fn a_cancelled_step_stops_what_it_runs_as_root() {
+        let shell = Shell::new();
+        cancels(&Job::on_fresh_machine(shell.path(), 1));
+    }
+
+    fn cancels(job: &Job) {
+        fs::copy(
+            format!("{SOURCE}/packaging/as-root.bash"),
+            job.path("work/as-root.bash"),
+        )
+        .expect("a copy");
+        let step = r#"bash as-root.bash sh -c 'trap "echo stopped $LANG; exit 7" TERM; touch ready; while :; do sleep 0.1; done' &
+            until [ -e ready ]; do sleep 0.1; done
+            kill $! && wait $!"#;
+        job.shell(step, &job.env).code(7).says("stopped C.UTF-8");
+    }
+
+    fn builds_injects_and_reports(shell: &Shell) {
+        let _alone = root::alone(&["python3"]);
         let url = release(shell.path(), "latest/download", "$PROGRAM");
         // The store keeps its data only in memory, so a kill loses it.
         let launch = "--lab 1 --launch 'python3 /usr/local/bin/kv {address} {port}'";
         repository(
-            &shell,
+            shell,
             &format!(
                 "--schism-from {url} --setup 'sudo install registers.py /usr/local/bin/kv' {launch}"
             ),
         );
-        let job = night(&shell, 1)
+        let job = night(shell, 1)
             .with_env("SCHISM_FAULTS", "kill")
             .workflow(&shell.path().join("origin").join(WORKFLOW), "nightly");
         job.passes_except(&["run", "hunt"]);

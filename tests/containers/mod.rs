@@ -8,6 +8,7 @@
 //!
 //! The scripts in `live/` test Podman, an engine on an SSH host, and a real Kubernetes cluster. `.ci/containers` runs them.
 
+mod images;
 mod kept;
 mod members;
 mod pod_runs;
@@ -55,6 +56,12 @@ fn the_rest_inside_the_private_engine() {
     });
     timed("killed", || {
         kept::containers_heal_themselves_when_schism_is_killed(&members)
+    });
+    timed("packets", || {
+        strikes::packets_are_delayed_and_a_hunt_names_its_limits(&members)
+    });
+    timed("lab", || {
+        strikes::an_image_of_the_engine_runs_in_a_lab(&members)
     });
     timed("refusals", || {
         strikes::what_cannot_be_a_node_is_refused(&members)

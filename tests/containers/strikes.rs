@@ -131,6 +131,69 @@ pub(crate) fn every_fault_hits_its_container_alone_and_heals(members: &Members) 
     }
 }
 
+pub(crate) fn packets_are_delayed_and_a_hunt_names_its_limits(members: &Members) {
+    // n1 is restarted while its packets are delayed.
+    let script = "[{ at: 1s, inject: { packets: { at: n1, delay: 80ms } }, for: 10s }, { at: 5s, inject: kill@n1, for: 1s }]";
+    members.shell.write(
+        "packets.yaml",
+        &format!("target: etcd\nrun: {{ time: 14s }}\nschedule: {{ script: {script} }}"),
+    );
+    let compose = ["--compose", "docker-compose.yml"];
+    members
+        .schism(&[&["run", "packets.yaml"], &compose[..]].concat())
+        .code(0)
+        .says("2 verified, 2 healed");
+    members.are_healed();
+    members
+        .schism(&[&["list", "faults", "etcd"], &compose[..]].concat())
+        .code(0)
+        .says("packets");
+    // This adapter loses every write.
+    let adapter = "{ adapter: kv, port: 2379, ops: { write: { get: '/version?{key}={value}' }, read: { get: '/{key}', value: $.x, absent: 404 } } }";
+    members.shell.write("kv.yaml", adapter);
+    let hunt = ["hunt", "kv.yaml", "--budget", "60s"];
+    let said = members.schism(&[&hunt[..], &compose].concat()).code(1);
+    let said = said
+        .says("every run uses the same containers and volumes")
+        .says("docker-compose.yml --lab 3")
+        .says("on the same servers and data");
+    let page = members.does(
+        "sh",
+        &["-c", "cat runs/hunts/*/hunt.html runs/*/hunt/*/bug.md"],
+    );
+    for text in [&said.out, &said.err, &page] {
+        assert!(
+            !text.contains("fresh") && !text.contains("at moments"),
+            "{text}"
+        );
+    }
+}
+
+pub(crate) fn an_image_of_the_engine_runs_in_a_lab(members: &Members) {
+    let id = members.does(
+        "docker",
+        &["image", "inspect", "--format", "{{.Id}}", "lab/etcd"],
+    );
+    let run = [
+        "run",
+        "etcd",
+        "--compose",
+        "docker-compose.yml",
+        "--lab",
+        "3",
+        "--faults",
+        "kill",
+        "--time",
+        "6s",
+    ];
+    members.schism(&run).code(0);
+    assert!(
+        members
+            .read("meta.json")
+            .contains(&format!("(image lab/etcd {})", id.trim()))
+    );
+}
+
 pub(crate) fn what_cannot_be_a_node_is_refused(members: &Members) {
     let refused = |args: &[&str], why: &str| {
         let args = [&["run", "etcd", "--time", "1s"], args].concat();

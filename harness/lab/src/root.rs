@@ -41,6 +41,10 @@ const DEVICES: [&str; 8] = [
 ];
 /// The path of the schism executable on a node, where some faults run it. `nemesis/src/upload.rs` must use the same path.
 const PROGRAM: &str = "usr/lib/schism/schism";
+/// A folder that is no overlay, and so can hold what a server writes to its image; and the folder of the unpacked images. The crate
+/// `schism-image` must use the same paths.
+const LAYERS: &str = "usr/lib/schism/layers";
+const IMAGES: &str = "var/cache/schism/images";
 /// The files in `/proc` that would give a node access to the host's kernel. On a node, `/dev/null` is mounted over each of them.
 const MASKED: [&str; 3] = ["sysrq-trigger", "kmsg", "kcore"];
 
@@ -56,6 +60,7 @@ pub(crate) fn assemble(
     kernel_filesystems(&root)?;
     devices(&root)?;
     program(&root)?;
+    images(&root, &disk)?;
     tmpfs(&root.join("run"), c"mode=755")?;
     // Hide the data of this lab and of other labs on the host.
     for hidden in [
@@ -199,18 +204,43 @@ fn program(root: &Path) -> Result<(), LabError> {
         return Ok(());
     }
     let here = root.join(PROGRAM);
-    // Skip the mount if a parent directory is a symbolic link, because the link could lead out of the overlay.
-    let above = Path::new(PROGRAM).ancestors().map(|path| root.join(path));
-    if above.skip(1).any(|path| path.is_symlink()) {
+    if here.parent().is_some_and(|it| may_lead_out(root, it)) {
         return Ok(());
     }
     if let Some(parent) = here.parent() {
         fs::create_dir_all(parent).map_err(LabError::io("creating", parent))?;
     }
     replace(&here, b"", 0o755)?;
-    bind(&file, &here)?;
+    bind_read_only(&file, &here)
+}
+
+/// Mounts what a node needs to run images.
+fn images(root: &Path, disk: &Path) -> Result<(), LabError> {
+    let (layers, images) = (root.join(LAYERS), root.join(IMAGES));
+    if may_lead_out(root, &layers) || may_lead_out(root, &images) {
+        return Ok(());
+    }
+    let (own, cache) = (disk.join("layers"), Path::new("/").join(IMAGES));
+    for made in [&own, &layers, &images] {
+        fs::create_dir_all(made).map_err(LabError::io("creating", made))?;
+    }
+    bind(&own, &layers)?;
+    match cache.is_dir() {
+        true => bind_read_only(&cache, &images),
+        false => Ok(()),
+    }
+}
+
+/// Returns whether a path in the overlay has a symbolic link, which could lead out of the overlay.
+fn may_lead_out(root: &Path, path: &Path) -> bool {
+    let mut inside = path.ancestors().take_while(|it| *it != root);
+    inside.any(Path::is_symlink)
+}
+
+fn bind_read_only(from: &Path, to: &Path) -> Result<(), LabError> {
+    bind(from, to)?;
     let flags = MountFlags::BIND | MountFlags::RDONLY | MountFlags::NOSUID | MountFlags::NODEV;
-    mount_remount(&here, flags, c"").map_err(LabError::io("protecting", here))
+    mount_remount(to, flags, c"").map_err(LabError::io("protecting", to))
 }
 
 /// Writes the files that tell the node its name and those of the other nodes.

@@ -275,18 +275,16 @@ fn probe(
         measure.size.to_string(),
         measure.wait.as_millis().to_string(),
     ];
+    let ping = Command::new(words).root().idempotent();
     Ok(Probe {
         role,
         ask: Ask::On {
             node: from.name.clone(),
-            command: Command::new(words)
-                .root()
-                .idempotent()
-                .deadline(Duration::from_secs(8)),
+            command: shaper.within(from, ping.deadline(Duration::from_secs(8))),
         },
         during: Expect::Between(measure.during.0, measure.during.1),
         after: Expect::Between(measure.after.0, measure.after.1),
         link: Some((from.name.clone(), to.name.clone())),
-        needs: Vec::new(),
+        needs: shaper.needs([from, to]),
     })
 }

@@ -53,7 +53,9 @@ const PARTS: [(&str, &str, &str); 9] = [
          schism sends  {\"id\":2,\"op\":\"read\",\"key\":17,\"deadline_ms\":5000}\n\
          program says  {\"id\":2,\"ok\":93}             null: the key is absent\n\
          schism sends  {\"id\":3,\"op\":\"cas\",\"key\":17,\"from\":1,\"to\":2,\"deadline_ms\":5000}\n\
-         program says  {\"id\":3,\"fail\":\"mismatch\"}   or \"info\": \"connection reset\"",
+         program says  {\"id\":3,\"fail\":\"mismatch\"}   or \"info\": \"connection reset\"\n\
+         schism sends  {\"id\":4,\"op\":\"any-other\",\"deadline_ms\":5000}\n\
+         program says  {\"id\":4,\"fail\":\"unsupported\"}",
     ),
     (
         "OTHER WORKLOADS THROUGH A PROGRAM",

@@ -26,6 +26,10 @@ pub(super) const GROUPS: [Group; 15] = [
                 "The port on which nodes serve clients. Needed with `ops` or `launch`.",
             ),
             (
+                "workload",
+                "The workload of a run that names none. Default: `register`. A hunt tries all that the adapter serves.",
+            ),
+            (
                 "ops",
                 "The HTTP request for each function, such as `read`, directly or under the name of its workload.",
             ),
@@ -39,7 +43,7 @@ pub(super) const GROUPS: [Group; 15] = [
             ),
             (
                 "stdio",
-                "The program that makes the calls, with its arguments. It runs in the folder of the file.",
+                "The program that makes the calls, with its arguments. It runs in the folder of the file. To a call that it does not know, it answers `\"fail\": \"unsupported\"`.",
             ),
             (
                 "sources",
@@ -193,7 +197,20 @@ pub(super) const GROUPS: [Group; 15] = [
         keys: &[
             (
                 "command",
-                "The server and its arguments. It must stay in the foreground. No shell reads it.",
+                "The server and its arguments. It must stay in the foreground. No shell reads it. With `image`, it replaces the image's command.",
+            ),
+            (
+                "image",
+                "A container image that the nodes of a lab start by its entry point: a reference, an archive or an OCI folder.",
+            ),
+            (
+                "entrypoint",
+                "The words that replace the image's entry point, as a list.",
+            ),
+            ("user", "`USER[:GROUP]`, in place of the image's user."),
+            (
+                "volumes",
+                "Folders of the image that hold data, besides the volumes that it declares. Each is kept in `{data}`.",
             ),
             (
                 "each",
@@ -252,7 +269,7 @@ pub(super) const GROUPS: [Group; 15] = [
     },
     Group {
         title: "release",
-        about: "With `launch`, every adapter has the options `version`, `binaries`, `upgrade_to`, `settings` and `tiny`. Only versions need this section.",
+        about: "With `launch`, every adapter has the options `version`, `binaries`, `image`, `upgrade_to`, `settings` and `tiny`. Only versions need this section.",
         place: "release: { KEY }",
         keys: &[
             (

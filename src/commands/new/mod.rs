@@ -1,6 +1,7 @@
 //! `schism new`: creates a folder for testing the user's own database. The files in the folder work out of the box, and are
 //! meant to be edited. With `--node` or `--model`, the command writes a node program or a model program instead.
 
+mod origin;
 mod programs;
 mod workflow;
 
@@ -9,7 +10,7 @@ use std::{fs, path::Path};
 use adapter::{AdapterFile, Address, spoken::Spoken};
 use subject::exit::{Exit, Failure};
 
-use self::workflow::{INSTALLER, Workflow};
+use self::workflow::{SCRIPTS, Workflow};
 use crate::{args::NewArgs, output::terminal::Terminal};
 
 /// An example of an adapter program. It has one part for each workload that it serves.
@@ -66,10 +67,21 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     let unless_served = if served { "" } else { "# " };
     let port = at.port;
     let launch = match &args.launch {
-        Some(command) => format!("launch:\n  command: {}\n", quoted(command)),
+        Some(command) => format!(
+            "launch:\n  command: {}\n{}",
+            quoted(command),
+            MORE.replace("NAME", name)
+        ),
         None => LAUNCH.replace("NAME", name),
     };
-    let adapter = format!("adapter: {name}\n{unless_served}port: {port}\n{how}{launch}");
+    let first = workload.filter(|it| it.name != "register");
+    let first = String::from_iter(first.map(|it| {
+        format!(
+            "workload: {}    # for `schism run`; a hunt tries all that are served\n",
+            it.name
+        )
+    }));
+    let adapter = format!("adapter: {name}\n{unless_served}port: {port}\n{first}{how}{launch}");
     let file = format!("{name}.yaml");
     let failed = |e| Failure::infrastructure(format!("cannot write to {}: {e}", folder.display()));
     // The files are written to a temporary folder first, so that an invalid adapter leaves nothing behind.
@@ -80,8 +92,9 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     let workflow = Workflow::new(args, parent, name, served.then_some(&at))?;
     let cluster = match (workflow.compose(), &args.launch) {
         (Some(file), _) => format!(
-            "cluster: {{ compose: {} }}\n",
-            quoted(&file.to_string_lossy())
+            "cluster: {{ compose: {}{} }}\n",
+            quoted(&file.to_string_lossy()),
+            String::from_iter(args.lab.map(|nodes| format!(", lab: {nodes}")))
         ),
         (None, Some(_)) => format!("cluster: {{ lab: {} }}\n", args.lab.unwrap_or(3)),
         (None, None) => ATTACHED.replace("NAME", name).replace(
@@ -89,10 +102,7 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
             &format!("{unless_served}at: [{}]", quoted(&at.to_string())),
         ),
     };
-    let config = format!(
-        "{CONFIG}target:\n  adapter: {file}\n{cluster}workload: {}\n",
-        workload.map_or("register", |it| it.name)
-    );
+    let config = format!("{CONFIG}target:\n  adapter: {file}\n{cluster}");
     let made = tempfile::tempdir_in(parent).map_err(failed)?;
     let write = |name: &str, text: &str| fs::write(made.path().join(name), text);
     write(&file, &adapter).map_err(failed)?;
@@ -105,7 +115,9 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
         write(file, text).map_err(failed)?;
     }
     write("schism.yaml", &config).map_err(failed)?;
-    write(INSTALLER.0, INSTALLER.1).map_err(failed)?;
+    for (name, text) in SCRIPTS {
+        write(name, text).map_err(failed)?;
+    }
     write(".gitignore", "/runs\n").map_err(failed)?;
     let readable = std::os::unix::fs::PermissionsExt::from_mode(0o755);
     fs::set_permissions(made.path(), readable).map_err(failed)?;
@@ -207,9 +219,17 @@ const OUTCOMES: &str = r#"outcomes:               # the defaults; any other resu
 const LAUNCH: &str = r#"# With a command that starts a node, schism can start the database itself and inject faults:
 # launch:
 #   command: NAME --id {node} --listen {address}:{port} --data {data} --peers {others}
+#   image: NAME:latest       # if that is where the program is
 "#;
 
-const CONFIG: &str = r#"# For `schism run` and `schism hunt`. A hunt varies whatever this file does not set, such as the rate and the faults.
+const MORE: &str = r#"#   healthy: NAME status --at {address}:{port}       # succeeds once the node serves
+# A hunt finds more with each of these; see schism man adapter.yaml.
+# primary: { command: "NAME status --at {address}:{port} | grep -q leader" }       # lets faults aim at the leader
+# tiny: { snapshot-every: { value: 50, causes: snapshots } }       # makes rare work common; the command must use `settings`
+# chores: { compact: { run: "NAME compact --at {address}:{port}", look: "ls -i {data}" } }       # work for faults to interrupt
+"#;
+
+const CONFIG: &str = r#"# For `schism run` and `schism hunt`. A hunt varies whatever this file does not set, such as the workload and the faults.
 version: 1
 "#;
 

@@ -10,7 +10,7 @@ use std::{
 use adapter::Address;
 use subject::exit::Failure;
 
-use super::quoted;
+use super::{origin, quoted};
 use crate::args::NewArgs;
 
 /// The workflow for a database `mydb`. The next three constants are the parts of it that are replaced.
@@ -20,13 +20,17 @@ const SOURCE: &str = "${{ vars.GET_SCHISM_FROM }}";
 const NO_DATABASE: &str = "          \
     echo \"::error::this step of the workflow does not build or start the database yet\"\n          exit 1\n";
 
-/// The name and the text of the script with which the workflow gets schism.
-pub(super) const INSTALLER: (&str, &str) = (
-    "install-schism.sh",
-    include_str!("../../../packaging/install.sh"),
-);
-/// The repository that has published this build. Only its release workflow knows it.
-const RELEASED_AT: Option<&str> = option_env!("RELEASED_AT");
+/// The names and the texts of the scripts with which the workflow gets schism and runs it.
+pub(super) const SCRIPTS: [(&str, &str); 2] = [
+    (
+        "install-schism.sh",
+        include_str!("../../../packaging/install.sh"),
+    ),
+    (
+        "as-root.bash",
+        include_str!("../../../packaging/as-root.bash"),
+    ),
+];
 
 /// The workflow for a new folder.
 pub(super) struct Workflow {
@@ -58,13 +62,20 @@ impl Workflow {
         let compose = args.compose.as_deref();
         let compose = compose.map(|it| within(&root, "--compose", it));
         let compose = compose.transpose()?;
-        let source = args.schism_from.as_deref().or(RELEASED_AT);
-        let source = source.map(|it| self::source(&root, it)).transpose()?;
+        let source = args
+            .schism_from
+            .clone()
+            .or_else(origin::known)
+            .or_else(origin::ask);
+        let source = source.map(|it| self::source(&root, &it)).transpose()?;
         let mut commands = Vec::from_iter(args.setup.clone());
         commands.extend(compose.iter().map(|file| {
             let file = file.to_string_lossy();
             let file = shlex::try_quote(&file).expect("a path has no NUL");
-            format!("docker compose --file {file} up --detach --build")
+            match args.lab {
+                Some(_) => format!("docker compose --file {file} build"),
+                None => format!("docker compose --file {file} up --detach --build"),
+            }
         }));
         if commands.is_empty() && args.launch.is_none() && !at.is_some_and(is_here) {
             commands.push("echo 'nothing to build or start'".to_owned());

@@ -205,12 +205,12 @@ fn unpublished<'a>(servers: &[&'a Found], usual: u16, proxied: bool) -> Option<V
 }
 
 /// Returns whether a container only prepares the system. A member that was stopped must not pass for such a container.
-fn sets_up(found: &Found, all: &[Found], usual: u16) -> bool {
+pub(super) fn sets_up(found: &Found, all: &[Found], usual: u16) -> bool {
     if found.binds_ports() {
         return false;
     }
     let running = || beside(found, all).filter(|other| other.runs() && !is_proxy(other));
-    if words(found.service()).any(|word| SET_UP.contains(&word.as_str())) {
+    if is_named_set_up(found.service()) {
         return true;
     }
     let like_a_server = running().any(|other| {
@@ -222,6 +222,11 @@ fn sets_up(found: &Found, all: &[Found], usual: u16) -> bool {
         && found.state.exit_code == 0
         && !like_a_server
         && !the_only_server
+}
+
+/// Returns whether the name of a service says that it prepares the system.
+pub(super) fn is_named_set_up(service: &str) -> bool {
+    words(service).any(|word| SET_UP.contains(&word.as_str()))
 }
 
 fn is_proxy(found: &Found) -> bool {

@@ -390,7 +390,8 @@ impl Bench {
     ) -> Result<Tried, Failure> {
         let stage = attempt.crash.stage;
         // The health check of a target may remember what it has put on the servers since their first start.
-        let fresh = (stage != Stage::Working).then(|| {
+        let is_deployed = plan.config.source == crate::config::NodeSource::Machines;
+        let fresh = (stage != Stage::Working && is_deployed).then(|| {
             plan.entry
                 .service(&plan.config.target.options, self.cluster.nodes().to_vec())
         });

@@ -143,10 +143,46 @@ impl Swarm {
         })
     }
 
+    /// Returns the size of the largest cluster, if the hunt may choose the size.
+    fn most_nodes(&self) -> Option<u8> {
+        match self.config.cluster.lab {
+            Some(LabChoice::Nodes(most)) if self.config.source != NodeSource::Composed => {
+                Some(most)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns whether all runs use the same servers, with the data that earlier runs left.
+    pub(super) fn reuses_nodes(&self) -> bool {
+        use NodeSource::{Attached, Containers, Supervised};
+        matches!(self.config.source, Containers | Supervised | Attached)
+    }
+
+    /// Says what the hunt cannot do in containers.
+    pub(super) fn limits(&self) -> Option<String> {
+        let kinds = Vec::from_iter(self.survey.faults.iter().map(|kind| kind.word()));
+        let instead = match &self.config.cluster.compose {
+            Some(file) => format!(
+                "hunt with --compose {} --lab {}",
+                file.display(),
+                self.survey.nodes.len()
+            ),
+            None => "run the image in a lab (docs/guides/images.md)".to_owned(),
+        };
+        (self.config.source == NodeSource::Containers).then(|| {
+            format!(
+                "in containers the faults are only {}: no power loss, clocks, disk faults, moments or crash states; and every run uses the \
+                 same containers and volumes. For all of these, {instead}",
+                if kinds.is_empty() { "none".to_owned() } else { kinds.join(", ") }
+            )
+        })
+    }
+
     /// Returns the configuration of the cluster to survey: the largest that the target accepts.
     pub(super) fn to_survey(&self) -> Result<Layers, Failure> {
         let mut layers = self.layers.clone();
-        if let Some(LabChoice::Nodes(most)) = self.config.cluster.lab {
+        if let Some(most) = self.most_nodes() {
             let mut counts = (1..=most).rev();
             let fits = counts.find(|n| self.abilities(&self.config, usize::from(*n)).is_ok());
             layers.set("cluster.lab", fits.unwrap_or(most).into(), HUNT)?;
@@ -216,7 +252,7 @@ impl Swarm {
         let mut layers = self.layers.clone();
         let (number, nodes, drawn) = self.setup(deck, turn)?;
         let setup = &self.setups[number];
-        if let Some(LabChoice::Nodes(_)) = self.config.cluster.lab {
+        if self.most_nodes().is_some() {
             layers.set("cluster.lab", nodes.into(), HUNT)?;
         }
         let mut options = Vec::new();
@@ -237,7 +273,14 @@ impl Swarm {
             )?;
             options.push("padding".to_owned());
         }
-        let abilities = self.abilities(&layers.config()?, nodes)?;
+        // The user's options may rule out this setup, which then uses no time and would have every turn.
+        let abilities = self.abilities(&layers.config()?, nodes).inspect_err(|_| {
+            deck.put_off(
+                turn.map_or(SETUP, |_| CRASHES_SETUP),
+                &drawn,
+                PATIENCE as u64,
+            );
+        })?;
         let asked = self.config.faults.kinds();
         if !self.is_free("faults") && nodes == 1 && asked.iter().any(needs_peers) {
             return Err(Failure::usage("these faults need more than one node"));
@@ -367,8 +410,8 @@ impl Swarm {
 
     /// Returns true if neither the user nor the target has set this value. The target's default workload is only a suggestion.
     fn is_free(&self, path: &str) -> bool {
-        let mut defaults = self.target.run_defaults().iter();
-        !self.layers.is_set(path) && (path == WORKLOAD || defaults.all(|(set, _)| *set != path))
+        let mut defaults = self.target.run_defaults().into_iter();
+        !self.layers.is_set(path) && (path == WORKLOAD || defaults.all(|(set, _)| set != path))
     }
 
     /// Sets a value if it is free.
@@ -392,9 +435,9 @@ impl Swarm {
         deck: &mut Deck,
         turn: Option<Turn<'_>>,
     ) -> Result<(usize, usize, String), Failure> {
-        let sizes = match self.config.cluster.lab {
-            Some(LabChoice::Nodes(most)) => 1..=usize::from(most),
-            _ => self.survey.nodes.len()..=self.survey.nodes.len(),
+        let sizes = match self.most_nodes() {
+            Some(most) => 1..=usize::from(most),
+            None => self.survey.nodes.len()..=self.survey.nodes.len(),
         };
         let mut all = Vec::new();
         for (number, setup) in self.setups.iter().enumerate() {
@@ -524,12 +567,13 @@ impl Swarm {
         // Stories and routine work need peers to go wrong.
         let by_size = |one: f64, several: f64| if stress.nodes == 1 { one } else { several };
         let search = by_size(8.5, 5.0);
-        let blind = by_size(0.5, 0.8) + if searches { 0.0 } else { search };
+        let has_moments = searches && self.config.source != NodeSource::Containers;
+        let blind = by_size(0.5, 0.8) + if has_moments { 0.0 } else { search };
         let routine = by_size(0.15, 0.7) * if stress.has(Kind::Upgrade) { 8.0 } else { 1.0 };
         let contention = by_size(0.35, 0.2) * if has_isolation { 14.0 } else { 1.0 };
         let all = [
-            (Manner::Search, search, faulty && searches),
-            (Manner::Behind, 1.0, free && searches && can_lag),
+            (Manner::Search, search, faulty && has_moments),
+            (Manner::Behind, 1.0, free && has_moments && can_lag),
             (
                 Manner::Story,
                 by_size(0.5, 2.3),
@@ -648,6 +692,22 @@ mod tests {
                     assert!(!(loses && always), "{}: {}", plan.what, caveat.text);
                 }
             }
+        }
+    }
+
+    #[cfg(feature = "redis")]
+    #[test]
+    fn a_setup_that_the_users_options_rule_out_does_not_end_the_hunt() {
+        let (swarm, none) = (
+            swarm("redis", &[("target.topology", "cluster".into())]),
+            BTreeSet::new(),
+        );
+        let (mut deck, mut now) = (Deck::new(Seed(7), Drawn::new()), situation(&none, false));
+        now.crashes_are_due = false;
+        for _ in 0..5 {
+            let plan = swarm.draw(&mut deck, &now).unwrap();
+            assert_eq!(plan.nodes, 3);
+            deck.put_off(SETUP, &plan.setup, 30);
         }
     }
 

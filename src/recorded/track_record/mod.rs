@@ -251,7 +251,8 @@ impl Tried {
 
 /// Returns the number in what a server says about its version: `1.2` of `Server 1.2-rc`. The name of a fork stays: `valkey-9.1.0`.
 fn number(version: &str) -> Option<Version> {
-    version.split(' ').find_map(|word| {
+    let mut words = version.split(' ').take_while(|word| *word != "(image");
+    words.find_map(|word| {
         let parts = Vec::from_iter(word.split('-'));
         let is_number = |part: &&str| part.starts_with(|c: char| c.is_ascii_digit());
         let end = parts.iter().position(is_number)?;

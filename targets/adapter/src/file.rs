@@ -75,6 +75,7 @@ struct Written {
     settings: BTreeMap<String, String>,
     software: Option<&'static Software>,
     safe: String,
+    workload: Option<&'static Spoken>,
     sources: Vec<PathBuf>,
 }
 
@@ -120,6 +121,7 @@ pub enum BadAdapter {
 struct Section {
     adapter: Name,
     port: Option<u16>,
+    workload: Option<String>,
     ops: Option<Ops>,
     outcomes: Option<OutcomesSection>,
     timeout: Option<Seconds>,
@@ -245,11 +247,17 @@ impl AdapterFile {
         };
         let (mut launch, mut software) = (said.launch, None);
         if let Some(launch) = &mut launch {
-            launch.files.load(&dir)?;
+            launch.settle(&dir)?;
             let (name, section) = (&said.adapter.0, said.release.unwrap_or_default());
             software = Some(release::software(name, launch, section, said.tiny)?);
         }
+        let named = |name: String| {
+            Spoken::named(&name).ok_or(format!(
+                "workload: there is no {name:?}; `schism list workloads` shows all"
+            ))
+        };
         let written = Written {
+            workload: said.workload.map(named).transpose()?,
             options: said.options,
             ops: calls.ops,
             stdio: calls.stdio,
@@ -293,7 +301,7 @@ impl AdapterFile {
         let (mut file, written) = (self.clone(), &self.written);
         let mut settings = written.settings.clone();
         if let (Some(software), Some(launch)) = (written.software, &self.launch) {
-            let release = release::chosen(software, chosen)?;
+            let release = release::chosen(software, launch, chosen)?;
             settings.extend(release.settings().clone());
             if !(settings.is_empty() && software.tiny.is_empty() || launch.has("settings")) {
                 return Err("settings would have no effect, because nothing in `launch` uses them; add a loop such as \
@@ -345,6 +353,11 @@ impl AdapterFile {
     /// Returns the release and the settings that the options choose, if the file says how to start the server.
     pub fn release(&self) -> Option<&Release> {
         self.release.as_ref()
+    }
+
+    /// Returns the workload of a run that names none, if the file names one.
+    pub fn workload(&self) -> Option<&'static str> {
+        self.written.workload.map(|it| it.name)
     }
 
     /// Returns the setups in which the database keeps its promises, like [`kit::Product::SAFE`].

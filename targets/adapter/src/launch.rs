@@ -1,8 +1,9 @@
 //! The section `launch` of an adapter's file, which says how schism starts a node.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, path::Path};
 
 use control::Node;
+use image::Container;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -23,7 +24,12 @@ pub(crate) fn home(name: &str) -> String {
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Launch {
-    command: Line,
+    command: Option<Line>,
+    pub(crate) image: Option<String>,
+    entrypoint: Option<Vec<Text>>,
+    user: Option<Scalar>,
+    #[serde(default)]
+    volumes: Vec<String>,
     #[serde(default)]
     each: Each,
     version: Option<Words>,
@@ -183,9 +189,73 @@ impl Launch {
         site.scope(&self.each, &self.shared)
     }
 
+    /// Refuses keys that do not fit together, and makes the path of an image relative to `dir`.
+    pub(crate) fn settle(&mut self, dir: &Path) -> Result<(), String> {
+        let of_image = [
+            ("entrypoint", self.entrypoint.is_some()),
+            ("user", self.user.is_some()),
+            ("volumes", !self.volumes.is_empty()),
+        ];
+        match (&mut self.image, of_image.iter().find(|it| it.1)) {
+            (Some(source), _) if source.is_empty() => {
+                return Err("launch.image is empty".to_owned());
+            }
+            (Some(source), _) if image::is_path(source) => {
+                *source = dir
+                    .join(source.trim_start_matches("./"))
+                    .display()
+                    .to_string()
+            }
+            (Some(_), _) => {}
+            (None, Some((key, _))) => return Err(format!("`launch.{key}` needs `launch.image`")),
+            (None, None) if self.command.is_none() => {
+                return Err("`launch` needs `command` or `image`".to_owned());
+            }
+            (None, None) => {}
+        }
+        match self
+            .volumes
+            .iter()
+            .find(|it| !it.starts_with('/') || *it == "/")
+        {
+            Some(path) => Err(format!(
+                "launch.volumes: {path:?}: write the whole path of a folder in the image, such as /data"
+            )),
+            None => self.files.load(dir),
+        }
+    }
+
+    /// Returns the words of `command`. An image may do without them.
     pub(crate) fn command(&self, scope: &Scope) -> Result<Vec<String>, String> {
-        let command = self.command.fill(scope);
-        command.map_err(|why| format!("launch.command: {why}"))
+        let command = self.command.as_ref().map(|it| it.fill(scope)).transpose();
+        Ok(command
+            .map_err(|why| format!("launch.command: {why}"))?
+            .unwrap_or_default())
+    }
+
+    /// Returns how the image is started, if there is one. `data` is the node's data directory.
+    pub(crate) fn container(&self, scope: &Scope, data: &str) -> Result<Option<Container>, String> {
+        if self.image.is_none() {
+            return Ok(None);
+        }
+        let mut container = Container::default();
+        let words = |words: &Vec<Text>| words.iter().map(|it| it.fill(scope)).collect();
+        let entrypoint: Result<_, String> = self.entrypoint.as_ref().map(words).transpose();
+        container.entrypoint = entrypoint.map_err(|why| format!("launch.entrypoint: {why}"))?;
+        container.command = Some(self.command(scope)?).filter(|it| !it.is_empty());
+        container.env = self.environment(scope)?;
+        let user = self.user.as_ref().map(|it| it.0.fill(scope)).transpose();
+        container.user = user.map_err(|why| format!("launch.user: {why}"))?;
+        (container.data, container.volumes) = (data.to_owned(), self.volumes.clone());
+        Ok(Some(container))
+    }
+
+    fn environment(&self, scope: &Scope) -> Result<BTreeMap<String, String>, String> {
+        let one = |(name, value): (&String, &Scalar)| match value.0.fill(scope) {
+            Ok(value) => Ok((name.clone(), value)),
+            Err(why) => Err(format!("launch.env: {name}: {why}")),
+        };
+        self.env.iter().map(one).collect()
     }
 
     /// Returns the words that run `command` with the variables of `env`.
@@ -195,30 +265,30 @@ impl Launch {
         scope: &Scope,
     ) -> Result<Vec<String>, String> {
         let mut words = Vec::from_iter((!self.env.is_empty()).then(|| "env".to_owned()));
-        for (name, value) in &self.env {
-            let value = value.0.fill(scope);
-            let value = value.map_err(|why| format!("launch.env: {name}: {why}"))?;
-            words.push(format!("{name}={value}"));
-        }
+        let env = self.environment(scope)?;
+        words.extend(env.iter().map(|(name, value)| format!("{name}={value}")));
         words.extend(command);
         Ok(words)
     }
 
     pub(crate) fn first_word(&self) -> &str {
-        self.command.program()
+        self.command.as_ref().map_or("", Line::program)
     }
 
     /// Returns whether anything that starts a node has this placeholder or variable.
     pub(crate) fn has(&self, name: &str) -> bool {
         let scripts = self.setup.iter().chain(&self.bootstrap).map(|it| &it.0);
         let env = self.env.values().map(|value| &value.0);
-        let mut texts = scripts.chain(env).chain(self.files.texts());
-        self.command.has(name) || texts.any(|text| text.has(name))
+        let mut texts = scripts
+            .chain(env)
+            .chain(self.files.texts())
+            .chain(self.entrypoint.iter().flatten());
+        self.command.as_ref().is_some_and(|it| it.has(name)) || texts.any(|text| text.has(name))
     }
 
-    /// Returns whether the node is told the placeholder `{data}`, which stands for its data directory.
+    /// Returns whether the node is told the placeholder `{data}`, which stands for its data directory, or is given volumes there.
     pub fn keeps_data(&self) -> bool {
-        self.has("data")
+        self.has("data") || !self.volumes.is_empty()
     }
 
     /// Returns the command that prints the version of the database.

@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc,
+        Arc, OnceLock,
         atomic::{AtomicBool, Ordering},
     },
     time::{Duration, Instant},
@@ -13,6 +13,7 @@ use control::{
     Administration, Chore, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse,
     Membership, Node, Primaries, Processes, Remote, RemoteExt, Replicas, System, Upgrades,
 };
+use image::Image;
 use kit::Release;
 
 use crate::{
@@ -35,6 +36,8 @@ pub struct Launched {
     release: Release,
     nodes: Vec<Node>,
     plans: BTreeMap<String, Plan>,
+    /// The image that `launch.image` starts, once it is needed. It is `None` if it cannot be had; the start then says why.
+    image: OnceLock<Option<Image>>,
     offers: Offers,
     /// Whether the cluster has been started, but has not yet been healthy.
     is_new: Arc<AtomicBool>,
@@ -67,6 +70,7 @@ impl Launched {
             release,
             nodes,
             plans,
+            image: OnceLock::new(),
             offers: Offers::default(),
             is_new: Arc::default(),
         })
@@ -79,7 +83,7 @@ impl Launched {
 
     /// Returns the program that starts a node.
     pub fn program(&self) -> String {
-        self.plan(&self.nodes[0]).command[0].clone()
+        String::from_iter(self.plan(&self.nodes[0]).command.first().cloned())
     }
 
     /// Returns whether the nodes must have the [`program`](Self::program) before a run, because nothing in the run can bring it.
@@ -99,6 +103,16 @@ impl Launched {
 
     fn plan(&self, node: &Node) -> &Plan {
         &self.plans[&node.name]
+    }
+
+    fn image(&self) -> Option<&Image> {
+        let get = || {
+            self.launch
+                .image
+                .as_ref()
+                .and_then(|_| self.release.image()?.ok())
+        };
+        self.image.get_or_init(get).as_ref()
     }
 
     fn changes(&self, node: &Node) -> &Changes {
@@ -125,7 +139,8 @@ impl Launched {
             other => return other,
         };
         let command = control::quote(&plan.command).unwrap_or_default();
-        reason.push_str(&format!("\ncommand: {command}"));
+        reason.extend(self.image().map(|it| format!("\nimage: {it}")));
+        reason.extend((!command.is_empty()).then(|| format!("\ncommand: {command}")));
         for log in std::iter::once(&plan.daemon.log).chain(&plan.logs) {
             let last = Command::new(["tail", "-n", LAST_LINES, log.as_str()]).root();
             if let Ok(said) = cluster.remote(&node).run(&last.idempotent()) {
@@ -248,9 +263,9 @@ impl System for Launched {
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        match self.launch.version() {
-            Some(_) => self.release.version(cluster),
-            None => Err(Error::Io {
+        match self.launch.version().is_some() || self.release.is_image() {
+            true => self.release.version(cluster),
+            false => Err(Error::Io {
                 node: self.nodes[0].name.clone(),
                 what: "the version".to_owned(),
                 reason: "the adapter's file names no version command (`launch: { version: mydb --version }`)".to_owned(),
@@ -283,6 +298,8 @@ exit 1
         })?;
         self.release.prepare(cluster)?;
         cluster.on_all(&self.nodes, |node, remote| {
+            let mut create = self.plan(node).create.iter();
+            create.try_for_each(|it| step(remote, it, "creating the volumes"))?;
             let mut steps = (1..).zip(&self.plan(node).setup);
             steps.try_for_each(|(n, it)| step(remote, it, &format!("step {n} of `launch.setup`")))
         })?;
@@ -327,7 +344,8 @@ exit 1
     }
 
     fn data_files(&self) -> Option<&dyn DataFiles> {
-        self.launch.keeps_data().then_some(self as _)
+        let has_volumes = || self.image().is_some_and(|it| !it.volumes().is_empty());
+        (self.launch.keeps_data() || has_volumes()).then_some(self as _)
     }
 
     fn administration(&self) -> Option<&dyn Administration> {
@@ -387,7 +405,9 @@ impl Daemons for Launched {
     }
 
     fn ends_by(&self) -> &str {
-        self.launch.stop_signal.unwrap_or(Signal::Term).name()
+        let own = self.launch.stop_signal.map(Signal::name);
+        own.or_else(|| self.image()?.stop_signal())
+            .unwrap_or(Signal::Term.name())
     }
 }
 

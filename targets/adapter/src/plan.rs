@@ -31,6 +31,8 @@ pub(crate) struct Plan {
     pub(crate) daemon: Daemon,
     pub(crate) data: String,
     pub(crate) shipment: Shipment,
+    /// The command that creates the volumes of an image.
+    pub(crate) create: Option<Command>,
     pub(crate) setup: Vec<Command>,
     pub(crate) bootstrap: Vec<Command>,
     pub(crate) healthy: Option<Command>,
@@ -79,10 +81,15 @@ impl Plan {
             let step = |step| Ok(script_in(scope, "launch.setup", step)?.deadline(SETUP));
             launch.setup.iter().map(step).collect()
         };
+        let start = |scope: &Scope| match launch.container(scope, &data)? {
+            Some(container) => Ok(container.start()),
+            None => launch.in_environment(launch.command(scope)?, scope),
+        };
+        let create = launch.container(&scope, &data)?;
+        let create = create.map(|it| release.script(r#"exec "$@""#, it.create()).root());
 
         let command = launch.command(&scope)?;
-        let mut argv = launch.in_environment(command.clone(), &scope)?;
-        let later = launch.in_environment(launch.command(&joining)?, &joining)?;
+        let (mut argv, later) = (start(&scope)?, start(&joining)?);
         if later != argv {
             let line = |words| control::quote(words).map_err(|e| e.to_string());
             let args = [JOINED.to_owned(), line(&later)?, line(&argv)?];
@@ -137,7 +144,7 @@ impl Plan {
             nodes,
             daemon: &daemon,
             data: &data,
-            setup: &setup(&joining)?,
+            setup: &Vec::from_iter(create.iter().cloned().chain(setup(&joining)?)),
         };
         let changes = operations.membership.as_ref();
         let changes = changes.map(|it| it.changes(&member, &script)).transpose()?;
@@ -147,6 +154,7 @@ impl Plan {
         let bootstrap = launch.bootstrap.iter();
         Ok(Self {
             shipment: launch.files.fill(&file.dir, &scope)?,
+            create,
             setup: setup(&scope)?,
             bootstrap: bootstrap
                 .map(|step| script("launch.bootstrap", step))

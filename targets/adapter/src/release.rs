@@ -10,8 +10,12 @@ use serde_yaml::{Mapping, Value};
 use crate::{Launch, file::Seconds};
 
 /// Debian's packages have their programs in `usr/bin`, but a release has them in `bin`.
-const DEBIAN: &str =
-    r#"for d in bin sbin; do [ -e $d ] || [ ! -d usr/$d ] || ln -s usr/$d $d; done"#;
+/// Shared libraries go to `shared-libraries`, where the programs of a release find them.
+const DEBIAN: &str = r#"
+for d in bin sbin; do [ -e $d ] || [ ! -d usr/$d ] || ln -s usr/$d $d; done
+for f in usr/lib/*.so* usr/lib/*-linux-*/*.so* lib/*-linux-*/*.so*; do
+  [ ! -e "$f" ] || { mkdir -p shared-libraries && ln -sf "../$f" shared-libraries; }
+done"#;
 
 /// The section `release`.
 #[derive(Debug, Default, Deserialize)]
@@ -131,13 +135,23 @@ pub(crate) fn software(
 }
 
 /// Returns the release that these options choose. Refuses a choice that would silently have no effect.
-pub(crate) fn chosen(software: &'static Software, options: &Mapping) -> Result<Release, String> {
+pub(crate) fn chosen(
+    software: &'static Software,
+    launch: &Launch,
+    options: &Mapping,
+) -> Result<Release, String> {
     let chosen = serde_yaml::from_value(options.clone().into());
-    let chosen: Deployment = chosen.map_err(|e| e.to_string())?;
+    let mut chosen: Deployment = chosen.map_err(|e| e.to_string())?;
+    if let Some(own) = &launch.image {
+        if chosen.image.is_empty() {
+            chosen.image.clone_from(own);
+        }
+        return Release::new(software, chosen).map(Release::by_entry_point);
+    }
     let fetches = !chosen.version.is_empty()
         || software.default_version.is_some()
         || !chosen.upgrade_to.is_empty() && !chosen.upgrade_to.contains('/');
-    if fetches && software.sources.is_empty() {
+    if fetches && software.sources.is_empty() && chosen.image.is_empty() {
         return Err("a version cannot be fetched, because the adapter's file has no `release: { from: … }`; \
                     a folder with a build needs none, such as --set target.binaries=./build".to_owned());
     }

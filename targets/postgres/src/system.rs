@@ -58,7 +58,7 @@ home=$1
 binaries postgres && cd "$home" || exit 1
 rm -f password && (umask 077 && sed 's/.*://' pgpass >password) && chown "$user" password || exit 1
 # initdb stores the time zone, and a later release may lack its file. GMT needs none.
-as_user env TZ=GMT "$bin/initdb" -D "$home/data" -U postgres --pwfile=password --auth-local=trust --auth-host=scram-sha-256 \
+$become env TZ=GMT "$bin/initdb" -D "$home/data" -U postgres --pwfile=password --auth-local=trust --auth-host=scram-sha-256 \
   --no-locale -E UTF8 --wal-segsize="$2" >initdb.log 2>&1 || { tail -n 5 initdb.log >&2; exit 1; }
 rm -f password
 printf 'host all all all scram-sha-256\nhost replication all all scram-sha-256\n' >>data/pg_hba.conf
@@ -78,7 +78,7 @@ while follows && [ ! -e "$data/standby.signal" ]; do
   find "$data" -mindepth 1 -delete
   leader=$(cat "$home/leader")
   (binaries pg_basebackup &&
-    as_user "$bin/pg_basebackup" -d "host=$leader port=$port user=postgres connect_timeout=2" -D "$data" -X stream -c fast) &&
+    $become "$bin/pg_basebackup" -d "host=$leader port=$port user=postgres connect_timeout=2" -D "$data" -X stream -c fast) &&
     touch "$data/standby.signal" && chown "$user" "$data/standby.signal" && sync -d "$data/standby.signal" "$data" && break
   sleep 0.2
 done
@@ -89,7 +89,7 @@ case $("$bin/postgres" -V) in
   *) keep=wal_keep_size=1GB ;;
 esac
 upstream="host=$hosts port=$ports user=postgres passfile=$home/pgpass application_name=$name connect_timeout=2"
-exec setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups "$bin/postgres" -D "$data" \
+exec $become "$bin/postgres" -D "$data" \
   -c listen_addresses='*' -c port="$port" -c unix_socket_directories="$home" -c max_connections=500 \
   -c wal_level=replica -c hot_standby=on -c "$keep" -c wal_receiver_timeout=5s -c wal_sender_timeout=5s \
   -c wal_retrieve_retry_interval=500ms -c deadlock_timeout=100ms -c synchronous_standby_names="$standbys" \

@@ -18,8 +18,9 @@ find() {
   done
   return 1
 }
-# Runs a command in the container's network namespace. Call `find` first, because it sets `pid`.
-within() { nsenter -t "$pid" -n -- "$@"; }
+# Runs a command in the container's network namespace. Call `find` first, because it sets `pid`. A process that the command leaves
+# behind must not hold the lock.
+within() { nsenter -t "$pid" -n -- "$@" 9<&-; }
 # The directory with one script for each network cut (partition). When the container stops, its network namespace
 # disappears together with the cuts. When schism next starts the container, it runs these scripts to apply the cuts again.
 cuts=/run/schism-containers/$id

@@ -199,6 +199,20 @@ impl Container {
         self.wrap(include_str!("remaining.sh"), [], command)
     }
 
+    /// Like [`heal`](Self::heal), for a change that also has files or processes on the host. If the container does not run, `command`
+    /// runs in an empty network.
+    pub fn unshape(&self, name: &str, command: Command) -> Command {
+        const UNSHAPE: &str =
+            r#"lock; rm -f "$cuts/$1"; shift; if find; then within "$@"; else unshare -n "$@"; fi"#;
+        self.wrap(UNSHAPE, [name.to_owned()], command)
+    }
+
+    /// Returns a command that prints `in force` or `gone`, for the cut with this name. If the container runs, `command` decides.
+    pub fn shaped(&self, name: &str, command: Command) -> Command {
+        const SHAPED: &str = r#"cut=$cuts/$1; shift; if find; then within "$@"; elif [ -e "$cut" ]; then echo "in force"; else echo gone; fi"#;
+        self.wrap(SHAPED, [name.to_owned()], command)
+    }
+
     fn wrap(
         &self,
         script: &str,

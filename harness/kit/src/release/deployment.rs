@@ -15,7 +15,9 @@ pub struct Deployment {
     pub version: String,
     /// A folder with the user's own build, on the nodes or on this machine.
     pub binaries: String,
-    /// The version or the folder that the fault `upgrade` changes to.
+    /// A container image with the server: a reference, an archive or a folder.
+    pub image: String,
+    /// The version or the folder that the fault `upgrade` changes to. With `image`, it is an image.
     #[serde(deserialize_with = "version")]
     pub upgrade_to: String,
     /// Settings of the server. They override the tiny values and those of the target.
@@ -39,8 +41,12 @@ impl Deployment {
             "a folder with your own build, on the nodes or on this machine",
         ),
         (
+            "image",
+            "a container image with the server, for a lab: a reference, an archive or an OCI folder",
+        ),
+        (
             "upgrade_to",
-            "the version, or the folder with a build, that the fault upgrade changes to",
+            "the version, the folder with a build, or the image that the fault upgrade changes to",
         ),
         (
             "settings",
@@ -74,6 +80,8 @@ pub(super) enum Choice {
     Version(String),
     /// The user's own build.
     Folder(String),
+    /// A container image.
+    Image(String),
 }
 
 impl Choice {
@@ -91,6 +99,14 @@ impl Choice {
             _ => Err(format!(
                 "{option}: {text:?} is not a version; write one such as 3.5.4, or latest"
             )),
+        }
+    }
+
+    /// Returns the choice of an image. An empty text chooses nothing.
+    pub(super) fn image(text: &str) -> Self {
+        match text {
+            "" => Self::Usual,
+            _ => Self::Image(text.to_owned()),
         }
     }
 

@@ -3,6 +3,7 @@
 use std::{
     env, fmt,
     fs::{self, File},
+    os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
     process::Stdio,
     time::{Duration, Instant},
@@ -38,6 +39,15 @@ impl fmt::Display for FetchError {
     }
 }
 
+impl From<image::Error> for FetchError {
+    fn from(error: image::Error) -> Self {
+        match error {
+            image::Error::Refused(why) => Self::Refused(why),
+            other => Self::Failed(other.to_string()),
+        }
+    }
+}
+
 /// Gets the releases of one server.
 pub(super) struct Fetcher<'a> {
     pub(super) software: &'a Software,
@@ -51,6 +61,9 @@ pub(super) fn cache() -> PathBuf {
     let shared = Path::new(KEPT);
     let writable = fs::create_dir_all(shared).and_then(|()| File::create(shared.join(".lock")));
     if writable.is_ok() {
+        // Some servers do not run as root, and a umask may have shut them out. Only the folder's owner can mend that.
+        let mode = fs::metadata(shared).map_or(0, |it| it.permissions().mode());
+        let _ = fs::set_permissions(shared, fs::Permissions::from_mode(mode | 0o755));
         return shared.to_owned();
     }
     let home = || env::home_dir().map(|home| home.join(".cache"));
@@ -72,14 +85,19 @@ impl Fetcher<'_> {
         if self.cache.join(self.folder(&exact)).is_dir() {
             return Ok(exact);
         }
-        let all = self.software.sources.iter();
+        let fits = |source: &&Source| source.processor.is_none_or(|it| it == env::consts::ARCH);
+        let all = self.software.sources.iter().filter(fits);
         let prefixes = all.clone().map(|source| source.prefix);
         let prefix = prefixes.filter(|prefix| asked.starts_with(prefix)).max();
         let prefix = prefix.unwrap_or_default();
         let bare = &asked[prefix.len()..];
         let mut offers = Vec::new();
-        let mut unasked = None;
+        let (mut unasked, mut lacking) = (None, Vec::new());
         for source in all.filter(|source| source.prefix == prefix) {
+            if !is_installed(tool(source.registry)) {
+                lacking.push(source);
+                continue;
+            }
             match self.versions(source) {
                 Ok(versions) if versions.contains(&Version::new(bare)) => {
                     offers = vec![(source, versions)];
@@ -96,13 +114,28 @@ impl Fetcher<'_> {
         let mut offered = Vec::from_iter(offers.iter().flat_map(|(_, all)| all.clone()));
         offered.sort();
         offered.dedup();
-        // Without the answer of every registry, the newest release is not known.
-        if let (LATEST, Some(error)) = (bare, &unasked) {
-            return Err(error.clone());
-        }
         let meant = Version::meant(bare, &offered).cloned();
         let meant = meant.unwrap_or_else(|| Version::new(bare));
         let whole = Version::new(format!("{prefix}{meant}"));
+        // Without the answer of every registry, the newest release is not known.
+        if bare == LATEST || meant != Version::new(bare) {
+            unasked.clone().map_or(Ok(()), Err)?;
+            for source in lacking.iter().filter(|_| !offered.is_empty()) {
+                let (tool, registry, name) =
+                    (tool(source.registry), source.registry(), self.software.name);
+                (self.progress)(&format!(
+                    "{asked} is taken to mean {name} {whole}; {registry} may have a newer one, but there is no `{tool}` to ask"
+                ));
+            }
+        }
+        let unasked = unasked.or(lacking.first().map(|source| {
+            FetchError::Failed(format!(
+                "schism needs `{}` on the PATH to get {} from {}; install it, or use your own build with --set target.binaries=DIR",
+                tool(source.registry),
+                self.software.name,
+                source.registry()
+            ))
+        }));
         for (source, listed) in &offers {
             let unlisted = !lists_all(source.registry);
             let worth = listed.contains(&meant) || unlisted && !offered.contains(&meant);
@@ -120,15 +153,7 @@ impl Fetcher<'_> {
     }
 
     fn versions(&self, source: &Source) -> Result<Vec<Version>, FetchError> {
-        let (tool, name) = (tool(source.registry), self.software.name);
-        let path = env::var_os("PATH").unwrap_or_default();
-        if !env::split_paths(&path).any(|folder| folder.join(tool).is_file()) {
-            return Err(FetchError::Failed(format!(
-                "schism needs `{tool}` on the PATH to get {name} from {}; install it, or use your own build with --set \
-                 target.binaries=DIR",
-                source.registry()
-            )));
-        }
+        let name = self.software.name;
         let doing = format!("asking {} for the versions of {name}", source.registry());
         fs::create_dir_all(&self.cache).map_err(failed(&self.cache))?;
         let args = [word(source.registry), "versions", source.package];
@@ -291,6 +316,11 @@ impl Fetcher<'_> {
 /// Returns whether a registry lists all its versions. A Go proxy or a Maven mirror may have more.
 fn lists_all(registry: Registry) -> bool {
     !matches!(registry, Registry::Go | Registry::Maven)
+}
+
+fn is_installed(tool: &str) -> bool {
+    env::split_paths(&env::var_os("PATH").unwrap_or_default())
+        .any(|folder| folder.join(tool).is_file())
 }
 
 fn tool(registry: Registry) -> &'static str {

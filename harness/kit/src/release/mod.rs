@@ -7,7 +7,8 @@
 //! - returns [`Release::version`] and [`Release::upgrades`] from the methods of these names.
 //!
 //! On each node, the links `first` and `second` lead to the folders of the releases, and the file `selected` names the link in use.
-//! So no command contains a version, and a server that any fault restarts keeps its release.
+//! So no command contains a version, and a server that any fault restarts keeps its release. The folder of an image has programs that
+//! lead into the image, the image's `passwd`, and its name in the file `image`.
 
 mod deployment;
 mod fetch;
@@ -23,6 +24,7 @@ use std::{
 };
 
 use control::{Cluster, Command, Error, Local, Node, RemoteExt as _, Upgrades};
+use image::Image;
 
 use self::{
     deployment::Choice,
@@ -46,6 +48,7 @@ const USE: &str = r#"
 use_release() {
   release=$(readlink "$release_state/$1") && PATH=$release/bin:$release/sbin:$release:$PATH
   export release PATH
+  [ -z "$release" ] || [ ! -d "$release/shared-libraries" ] || export LD_LIBRARY_PATH="$release/shared-libraries"
 }
 "#;
 /// Makes `$1` the selected link.
@@ -53,8 +56,21 @@ const SELECT: &str = r#"cd "$release_state" && echo "$1" >selected.new && sync s
 /// Prints the version of each release that the node has started, or else of the selected one. `$1` is the script that prints one.
 const RAN: &str = r#"
 for link in $(uniq "$release_state/ran" 2>/dev/null || cat "$release_state/selected"); do
-  (use_release "$link"; sh -c "$1") || exit
+  (use_release "$link"; version "$1") || exit
 done
+"#;
+/// Defines `version SCRIPT`, which prints the version of the release in use, and its image if it has one.
+const VERSION: &str = r#"
+version() {
+  [ -n "$release" ] && read -r image 2>/dev/null <"$release/image" || { sh -c "$1"; return; }
+  said=$(sh -c "$1") || return
+  case $said in ''|unknown) echo "(image $image)" ;; *) echo "$said (image $image)" ;; esac
+}
+"#;
+/// Removes the links, the copies and the overlays.
+const CLEAR: &str = r#"
+for image in "$release_state"/*-image/bin/schism-image; do [ ! -x "$image" ] || "$image" remove || exit; done
+rm -rf "$release_state" && { rmdir "${release_state%/*}" 2>/dev/null || :; }
 "#;
 
 /// The releases and the settings of the server in one run.
@@ -65,6 +81,10 @@ pub struct Release {
     second: Option<Choice>,
     settings: BTreeMap<String, String>,
     padding: crate::Padding,
+    /// Whether the images are started by their entry points, and so need not have the files of [`Software`].
+    has_entry_point: bool,
+    /// The unpacked images, by their sources.
+    images: Arc<Mutex<BTreeMap<String, Image>>>,
     learnt: Arc<Mutex<Learnt>>,
 }
 
@@ -80,13 +100,21 @@ struct Learnt {
 impl Release {
     /// Checks the user's choices. Fetches nothing yet.
     pub fn new(software: &'static Software, chosen: Deployment) -> Result<Self, String> {
+        let is_image = !chosen.image.is_empty();
         let first = match (chosen.version.as_str(), chosen.binaries.as_str()) {
+            ("", "") if is_image => Choice::image(&chosen.image),
+            _ if is_image => {
+                return Err("image: set only one of it, version and binaries; a tag is part of the image's name".to_owned());
+            }
             ("", "") => Choice::read("version", software.default_version.unwrap_or_default())?,
             (version, "") => Choice::read("version", version)?,
             ("", folder) => Choice::folder("binaries", folder)?,
             _ => return Err("version: set either it or binaries, not both".to_owned()),
         };
-        let second = Some(Choice::read("upgrade_to", &chosen.upgrade_to)?);
+        let second = Some(match is_image {
+            true => Choice::image(&chosen.upgrade_to),
+            false => Choice::read("upgrade_to", &chosen.upgrade_to)?,
+        });
         match chosen.padding {
             1.. if !software.pads => {
                 return Err(format!(
@@ -110,8 +138,30 @@ impl Release {
             second: second.filter(|second| *second != Choice::Usual),
             settings: tiny.chain(chosen.settings).collect(),
             padding: crate::Padding(chosen.padding),
+            has_entry_point: false,
+            images: Arc::default(),
             learnt: Arc::default(),
         })
+    }
+
+    /// Returns the release for a server that is started by the entry point of its image.
+    #[must_use]
+    pub fn by_entry_point(mut self) -> Self {
+        self.has_entry_point = true;
+        self
+    }
+
+    /// Returns whether the nodes run images, which only those of a lab can.
+    pub fn is_image(&self) -> bool {
+        matches!(self.first, Choice::Image(_))
+    }
+
+    /// Returns the image with which the nodes begin, after unpacking it if this machine lacks it.
+    pub fn image(&self) -> Option<Result<Image, FetchError>> {
+        match &self.first {
+            Choice::Image(source) => Some(self.unpacked(source, &|_| true)),
+            _ => None,
+        }
     }
 
     /// Returns the release that a user gets who chooses nothing.
@@ -147,8 +197,12 @@ impl Release {
     ) -> Result<BTreeMap<&'static str, Version>, FetchError> {
         let mut exact = BTreeMap::new();
         for (option, choice) in ["version", "upgrade_to"].into_iter().zip(self.choices()) {
-            if let Choice::Version(asked) = choice {
-                exact.insert(option, self.fetcher(progress).get(asked)?);
+            match choice {
+                Choice::Version(asked) => {
+                    _ = exact.insert(option, self.fetcher(progress).get(asked)?)
+                }
+                Choice::Image(source) => _ = self.placement(source, option, progress)?,
+                Choice::Usual | Choice::Folder(_) => {}
             }
         }
         if let (Some(from), Some(to)) = (exact.get("version"), exact.get("upgrade_to")) {
@@ -193,9 +247,7 @@ impl Release {
         if self.is_plain() {
             return Ok(());
         }
-        let remove =
-            r#"rm -rf "$release_state" && { rmdir "${release_state%/*}" 2>/dev/null || :; }"#;
-        let remove = self.on_node(remove, [""; 0]);
+        let remove = self.on_node(CLEAR, [""; 0]);
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&remove))
     }
 
@@ -234,7 +286,7 @@ impl Release {
                 .script(self.software.version, [""; 0])
                 .root()
                 .idempotent(),
-            false => self.on_node(RAN, [self.software.version]),
+            false => self.on_node(&format!("{VERSION}{RAN}"), [self.software.version]),
         };
         let said = cluster.on_each(cluster.nodes(), |node, remote| {
             Ok((node.name.clone(), remote.run(&ask)?.text()))
@@ -264,6 +316,32 @@ impl Release {
         }
     }
 
+    fn unpacked(&self, source: &str, progress: &dyn Fn(&str) -> bool) -> Result<Image, FetchError> {
+        let mut known = self.images.lock().unwrap_or_else(PoisonError::into_inner);
+        if !known.contains_key(source) {
+            known.insert(
+                source.to_owned(),
+                Image::get(source, &|line| _ = progress(line))?,
+            );
+        }
+        Ok(known[source].clone())
+    }
+
+    /// Returns the folder of an image on a node, and the command that creates it.
+    fn placement(
+        &self,
+        source: &str,
+        link: &str,
+        progress: &dyn Fn(&str) -> bool,
+    ) -> Result<(String, Command), FetchError> {
+        let Software { name, files, .. } = *self.software;
+        let folder = format!("{STATE}/{name}/{link}-image");
+        let words =
+            self.unpacked(source, progress)?
+                .placement(&folder, files, !self.has_entry_point)?;
+        Ok((folder, Command::new(words).root()))
+    }
+
     fn way(&self, from: &Version, to: &Version) -> Result<Way, String> {
         let name = self.software.name;
         let refused = |why| format!("{name} cannot go from {from} to {to}: {why}");
@@ -279,8 +357,17 @@ impl Release {
     fn place(&self, cluster: &Cluster, link: &str, choice: &Choice) -> Result<(), Error> {
         let Software { name, files, .. } = *self.software;
         let here = Node::new("this machine", "127.0.0.1");
+        let make = r#"ln -sfn "$2" "$release_state/$1" && sync "$release_state""#;
         let (local, found, copy) = match choice {
             Choice::Usual => return Ok(()),
+            Choice::Image(source) => {
+                let placement = self.placement(source, link, &|_| true);
+                let (folder, place) = placement.map_err(|e| self.error(&here, e.to_string()))?;
+                return cluster.on_all(cluster.nodes(), |_, remote| {
+                    remote.run(&place)?;
+                    remote.run(&self.on_node(make, [link, &folder]))
+                });
+            }
             Choice::Folder(folder) => (
                 folder.into(),
                 folder.clone(),
@@ -310,7 +397,6 @@ impl Release {
                 parcel.send(remote, &copy)?;
                 folder = &copy;
             }
-            let make = r#"ln -sfn "$2" "$release_state/$1" && sync "$release_state""#;
             remote.run(&self.on_node(make, [link, folder]))
         })
     }
@@ -347,7 +433,8 @@ impl Upgrades for Release {
             .versions
             .clone()
             .filter(|[from, to]| from != to);
-        let unknown = || LINKS.map(|link| format!("the {link} build"));
+        let what = if self.is_image() { "image" } else { "build" };
+        let unknown = || LINKS.map(|link| format!("the {link} {what}"));
         versions.map_or_else(unknown, |both| both.map(|one| one.to_string()))
     }
 

@@ -23,11 +23,15 @@ conda_fetch() {
 # Prints the makers' version and Debian's version of each package on offer.
 debian_offers() { apt-cache madison "$package" | sed -n 's/^[^|]*| *\(\([0-9]*:\)\{0,1\}\([0-9.]*\)[^ ]*\) *|.*Packages$/\3 \1/p'; }
 debian_versions() { debian_offers | cut -d' ' -f1; }
+source_of() { apt-cache show --no-all-versions "$1" | awk '/^(Package|Source):/ { name = $2 } END { print name }'; }
 debian_fetch() {
   whole=$(debian_offers | awk -v wanted="$version" '$1 "" == wanted "" { print $2; exit }')
   [ -n "$whole" ] || return 3
   for one in $package $detail; do
-    apt-get download "$one=$whole" && dpkg-deb --extract "$one"_*.deb . && rm "$one"_*.deb || return
+    # A library from another source package has versions of its own.
+    wanted=$one=$whole
+    [ "$(source_of "$one")" = "$(source_of "$package")" ] || wanted=$one
+    apt-get download "$wanted" && dpkg-deb --extract "$one"_*.deb . && rm "$one"_*.deb || return
   done
 }
 

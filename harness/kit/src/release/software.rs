@@ -96,6 +96,8 @@ pub struct Source {
     pub(super) detail: &'static str,
     pub(super) prefix: &'static str,
     pub(super) arrange: &'static str,
+    /// The only processor for which it has builds, as Rust names it.
+    pub(super) processor: Option<&'static str>,
 }
 
 /// A kind of registry. Its tool and that tool's settings decide which host is asked.
@@ -116,6 +118,7 @@ impl Source {
             detail,
             prefix: "",
             arrange: "",
+            processor: None,
         }
     }
 
@@ -124,8 +127,8 @@ impl Source {
         Self::new(Registry::Conda, package, with)
     }
 
-    /// Returns a Debian package, which is unpacked and not installed. `with` names further packages of the same version, separated by
-    /// spaces. The nodes need the libraries that the packages depend on.
+    /// Returns a Debian package, which is unpacked and not installed. `with` names further packages, separated by spaces. Those
+    /// of the same source package get the same version. The nodes need the libraries that the packages depend on.
     pub const fn debian(package: &'static str, with: &'static str) -> Self {
         Self::new(Registry::Debian, package, with)
     }
@@ -150,6 +153,13 @@ impl Source {
     #[must_use]
     pub const fn prefixed(mut self, prefix: &'static str) -> Self {
         self.prefix = prefix;
+        self
+    }
+
+    /// Keeps the source from being used on other processors than this one, such as `x86_64`.
+    #[must_use]
+    pub const fn only_on(mut self, processor: &'static str) -> Self {
+        self.processor = Some(processor);
         self
     }
 

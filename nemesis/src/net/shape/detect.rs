@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, time::Duration};
 use control::{Cluster, Command};
 
 use super::{Means, Shaper};
-use crate::net::{Addresses, NoFilter, detect::unusable};
+use crate::net::{Addresses, Containers, NoFilter, detect::unusable};
 
 /// Finds out which tools for shaping packets the nodes support, and measures the round-trip times. `helper` maps the name of
 /// each node to the path of the schism binary on that node.
@@ -22,8 +22,9 @@ pub(crate) fn detect(
         return Err(refused);
     }
     let found = means(cluster)?;
-    let round_trips = round_trips(cluster, helper, &addresses)?;
-    let shaper = Shaper::new(found.means, found.delayer, addresses, round_trips);
+    let mut shaper = Shaper::new(found.means, found.delayer, addresses, BTreeMap::new());
+    shaper.containers = Containers::of(cluster);
+    shaper.round_trips = round_trips(cluster, helper, &shaper)?;
     Ok(match found.doubles {
         true => shaper,
         false => shaper.without_doubling(),
@@ -50,7 +51,10 @@ fn means(cluster: &Cluster) -> Result<Found, Vec<NoFilter>> {
         .root()
         .idempotent()
         .deadline(Duration::from_secs(20));
-    let answers = cluster.on_each(cluster.nodes(), |_, remote| remote.exec(&look));
+    let answers = cluster.on_each(cluster.nodes(), |_, remote| match remote.container() {
+        Some(container) => remote.exec(&container.within(look.clone())),
+        None => remote.exec(&look),
+    });
     let (mut netem, mut delayer, mut doubles) = (true, true, true);
     let mut refused = Vec::new();
     for (node, answer) in cluster.nodes().iter().zip(answers) {
@@ -102,18 +106,18 @@ for to; do printf '%s %s\n' "$to" "$("$helper" node packets measure delay "$to" 
 fn round_trips(
     cluster: &Cluster,
     helper: &BTreeMap<String, String>,
-    addresses: &Addresses,
+    shaper: &Shaper,
 ) -> Result<BTreeMap<(String, String), Duration>, Vec<NoFilter>> {
     let nodes = cluster.nodes();
-    let first = |address: &str| addresses.of(address).first().map(ToString::to_string);
+    let first = |node| shaper.address(node).map(|it| it.to_string());
     let answers = cluster.on_each(nodes, |node, remote| {
         let others = nodes.iter().filter(|other| other.name != node.name);
-        let to = others.filter_map(|other| first(&other.address));
+        let to = others.filter_map(first);
         let helper = helper.get(&node.name).cloned().unwrap_or_default();
         let ask = Command::script(ROUND_TRIPS, std::iter::once(helper).chain(to))
             .root()
             .idempotent();
-        remote.exec(&ask)
+        remote.exec(&shaper.within(node, ask))
     });
     let (mut found, mut refused) = (BTreeMap::new(), Vec::new());
     for (node, answer) in nodes.iter().zip(answers) {
@@ -122,7 +126,7 @@ fn round_trips(
             Err(error) => error.to_string(),
         };
         for other in nodes.iter().filter(|other| other.name != node.name) {
-            let to = first(&other.address).unwrap_or_default();
+            let to = first(other).unwrap_or_default();
             let said = text
                 .lines()
                 .find_map(|line| line.strip_prefix(&to)?.strip_prefix(' '));

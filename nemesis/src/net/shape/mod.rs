@@ -16,7 +16,7 @@ use control::{Command, Node};
 pub(crate) use detect::detect as detect_shaper;
 pub use effect::{BadRate, Distribution, Effect, Rate};
 
-use super::Addresses;
+use super::{Addresses, Containers};
 
 /// A method of shaping packets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,6 +46,7 @@ pub struct Shaper {
     /// Whether netem can duplicate packets on several links of a node at the same time.
     doubles: bool,
     addresses: Addresses,
+    containers: Containers,
     round_trips: BTreeMap<(String, String), Duration>,
 }
 
@@ -86,6 +87,7 @@ impl Shaper {
             delayer: delayer || means == Means::Delayer,
             doubles: true,
             addresses,
+            containers: Containers::default(),
             round_trips,
         }
     }
@@ -126,7 +128,30 @@ impl Shaper {
 
     /// Returns the address to ping when measuring the link to a node.
     pub(crate) fn address(&self, node: &Node) -> Option<IpAddr> {
-        self.addresses.of(&node.address).first().copied()
+        self.addresses_of(node).first().copied()
+    }
+
+    fn addresses_of(&self, node: &Node) -> Vec<IpAddr> {
+        match self.containers.get(node) {
+            Some(container) => container.addresses(),
+            None => self.addresses.of(&node.address).to_vec(),
+        }
+    }
+
+    /// Returns a command that runs in the network of a node.
+    pub(crate) fn within(&self, node: &Node, command: Command) -> Command {
+        match self.containers.get(node) {
+            Some(container) => container.within(command),
+            None => command,
+        }
+    }
+
+    /// Returns the nodes among these that answer a ping only while their servers run.
+    pub(crate) fn needs(&self, nodes: [&Node; 2]) -> Vec<String> {
+        let housed = nodes
+            .into_iter()
+            .filter(|it| self.containers.get(it).is_some());
+        housed.map(|it| it.name.clone()).collect()
     }
 
     /// Returns the commands that shape the packets between `node` and each of these peers. They affect the packets that `node`
@@ -142,12 +167,12 @@ impl Shaper {
         let treated: Vec<Treated> = peers
             .iter()
             .map(|(peer, effect)| Treated {
-                peers: self.addresses.of(&peer.address).to_vec(),
+                peers: self.addresses_of(peer),
                 effect: (*effect).clone(),
             })
             .collect();
         let name = &node.name;
-        match means {
+        let deed = match means {
             Means::Netem => Deed {
                 apply: netem::apply(fault, name, &treated),
                 undo: netem::undo(fault, name),
@@ -158,6 +183,14 @@ impl Shaper {
                 undo: delayer::undo(layer, fault, name),
                 state: delayer::state(layer, fault, name),
             },
+        };
+        match self.containers.get(node) {
+            Some(container) => Deed {
+                apply: container.cut(fault, deed.apply),
+                undo: container.unshape(fault, deed.undo),
+                state: container.shaped(fault, deed.state),
+            },
+            None => deed,
         }
     }
 }

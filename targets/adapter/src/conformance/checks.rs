@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use history::{Outcome, RegisterOp, RegisterReturn};
 
 use super::{
-    Checked, Mark,
+    Checked, Mark, NOT_TESTED,
     bench::{Bench, Worker, was_given_up, words},
     drills,
     proxy::{End, Mode},
@@ -69,6 +69,19 @@ pub(super) fn skipped(why: impl Into<String>) -> Seen {
     }
 }
 
+/// Returns the result of a check whose calls did not pass through the relay of this worker.
+pub(super) fn past_the_relay(worker: &Worker) -> Seen {
+    match worker.proxy.is_used() {
+        true => skipped(format!(
+            "{NOT_TESTED}: its calls go past schism's relay, as those to a leader or a shard do"
+        )),
+        false => bad(
+            "the adapter never connected to the address that it was given",
+            "begin at that address; from there, the client may follow the leader or discover other nodes",
+        ),
+    }
+}
+
 /// Runs all checks. If the adapter does not start, or cannot read and write, the other checks are skipped.
 pub(super) async fn all(
     bench: &Bench,
@@ -104,7 +117,7 @@ pub(super) async fn all(
         page.put(deadline(bench).await);
         page.put(reconnects(bench, own.as_mut()).await);
         page.put(independent(bench).await);
-        page.put(drills::lies(bench, cas, own.as_mut()).await);
+        page.put(drills::lies(bench, (cas, &worker), own.as_mut()).await);
     } else {
         for _ in 0..4 {
             page.put(skipped("there is no connection to cut"));
@@ -328,6 +341,9 @@ async fn deadline(bench: &Bench) -> Seen {
     });
     let told = worker.write(key, 2).await;
     worker.proxy.set(Mode::Pass);
+    if matches!(told, Outcome::Ok(_)) && worker.proxy.lost() == 0 {
+        return past_the_relay(&worker);
+    }
     let given_up = was_given_up(&told);
     let again = worker.read(key).await;
     if !matches!(again, Outcome::Ok(_)) {
@@ -360,13 +376,21 @@ async fn reconnects(bench: &Bench, own: Option<&mut Victim>) -> Seen {
     worker.proxy.set(Mode::Down);
     tokio::time::sleep(Duration::from_millis(100)).await;
     for value in 2..5 {
-        let told = worker.write(key, value).await;
-        if matches!(told, Outcome::Ok(_)) {
-            return bad(
+        if !matches!(worker.write(key, value).await, Outcome::Ok(_)) {
+            continue;
+        }
+        // The relay is still down, so a write that is stored has taken another way.
+        let stored = match bench.worker().await {
+            Ok(mut reader) => drills::value_of(&mut reader, key).await,
+            Err(_) => None,
+        };
+        return match stored == Some(Some(value)) {
+            true => past_the_relay(&worker),
+            false => bad(
                 format!("write({key}, {value}) while its node could not be reached: ok"),
                 "report ok only if the node acknowledged the call",
-            );
-        }
+            ),
+        };
     }
     worker.proxy.set(Mode::Pass);
     let back = finds_it_again(&mut worker, key).await;
@@ -428,15 +452,18 @@ async fn independent(bench: &Bench) -> Seen {
         });
         let is_stuck = stuck.proxy.loses(stuck.proxy.lost());
         let waits = async {
-            stuck.write(one, 2).await;
-            Instant::now()
+            let told = stuck.write(one, 2).await;
+            (matches!(told, Outcome::Ok(_)), Instant::now())
         };
         let goes_on = async {
             let waited = tokio::time::timeout(bench.deadline, is_stuck).await;
             let began = Instant::now();
             (free.write(other, 2).await, began, began.elapsed(), waited)
         };
-        let (over, (told, began, took, waited)) = tokio::join!(waits, goes_on);
+        let ((is_ok, over), (told, began, took, waited)) = tokio::join!(waits, goes_on);
+        if is_ok {
+            return past_the_relay(&stuck);
+        }
         // If `stuck` blocks `free`, both calls end at almost the same time, and may be seen to end in either order. So compare
         // durations instead: the call of `free` counts as late if it took more than half of the time that `stuck` still had to wait.
         let late = waited.is_err() || took * 2 > over.saturating_duration_since(began);

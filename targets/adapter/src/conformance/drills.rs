@@ -12,8 +12,8 @@ use history::{Outcome, RegisterOp, RegisterReturn};
 
 use super::{
     Mark,
-    bench::{Bench, Told, was_given_up, words},
-    checks::{Seen, bad, good},
+    bench::{Bench, Told, Worker, was_given_up, words},
+    checks::{Seen, bad, good, past_the_relay},
     proxy::{End, Mode},
     victim::Victim,
 };
@@ -39,6 +39,8 @@ struct Drilled {
     told: Told,
     /// Whether the fault hit the call: the proxy dropped data, or the node was paused or killed. If not, the call is not judged.
     lost: bool,
+    /// Whether the call succeeded although the relay would have dropped its request or its answer.
+    is_past: bool,
     /// Whether the node may have lost acknowledged data by being killed before the data reached the disk.
     may_forget: bool,
 }
@@ -51,7 +53,12 @@ struct Drill {
     swaps: bool,
 }
 
-pub(super) async fn lies(bench: &Bench, cas: bool, own: Option<&mut Victim>) -> Seen {
+/// Makes all drills. `earlier` is a worker that has made calls.
+pub(super) async fn lies(
+    bench: &Bench,
+    (cas, earlier): (bool, &Worker),
+    own: Option<&mut Victim>,
+) -> Seen {
     let mut drills = Vec::new();
     for end in [End::Reset, End::Close, End::Silence] {
         for swaps in [false, true] {
@@ -67,14 +74,20 @@ pub(super) async fn lies(bench: &Bench, cas: bool, own: Option<&mut Victim>) -> 
     let made: Vec<Option<Drilled>> = all.buffer_unordered(AT_ONCE).collect().await;
     let unclear = made.iter().filter(|m| m.is_none()).count();
     let mut drilled: Vec<Drilled> = made.into_iter().flatten().collect();
+    let is_past = drilled.iter().any(|d| d.is_past);
     if let Some(node) = &own {
-        drilled.extend(paused(bench, node).await);
+        drilled.extend(paused(bench, node, is_past).await);
     }
-    if drilled.iter().all(|d| !d.lost) {
-        return bad(
-            "no call could be tested under a fault: the adapter sent nothing to its node",
-            "the adapter must connect to the address that it is given, and to no other",
-        );
+    if is_past || drilled.iter().all(|d| !d.lost) {
+        let mut seen = past_the_relay(earlier);
+        match judge(bench, drilled).await {
+            Err(lie) => return lie,
+            Ok(1..) if own.is_some() && is_past => seen
+                .saw
+                .push_str("; a write while all nodes were paused was reported truthfully"),
+            Ok(_) => {}
+        }
+        return seen;
     }
     // Judge these calls before the node is killed. If the node keeps its data only in memory, a kill removes the evidence.
     let seen = match (judge(bench, drilled).await, own) {
@@ -113,11 +126,12 @@ impl Drill {
             Mode::Pass | Mode::Down => return None,
         };
         for _ in 0..TRIES {
-            let Some(drilled) = self.once(bench, end).await else {
+            let Some(mut drilled) = self.once(bench, end).await else {
                 continue;
             };
+            drilled.is_past = needs_loss && !drilled.lost && matches!(drilled.told, Outcome::Ok(_));
             let answered = end == End::Silence || !was_given_up(&drilled.told);
-            if answered && (drilled.lost || !needs_loss) {
+            if answered && (drilled.lost || drilled.is_past || !needs_loss) {
                 return Some(drilled);
             }
         }
@@ -156,25 +170,28 @@ impl Drill {
             value: 2,
             told,
             lost,
+            is_past: false,
             may_forget: false,
         })
     }
 }
 
 /// Sends a write to a paused node, and waits until the write times out. Then resumes the node, which carries out the write late.
-async fn paused(bench: &Bench, node: &Victim) -> Option<Drilled> {
+/// With `all`, the other nodes of a cluster are paused, too.
+async fn paused(bench: &Bench, node: &Victim, all: bool) -> Option<Drilled> {
     let mut worker = bench.worker().await.ok()?;
     let key = bench.key();
     worker.write(key, 1).await;
-    node.pause(true).await.ok()?;
+    node.pause(true, all).await.ok()?;
     let told = worker.write(key, 2).await;
-    node.pause(false).await.ok()?;
+    node.pause(false, all).await.ok()?;
     Some(Drilled {
         what: "write(2): the node was paused and later resumed".to_owned(),
         key,
         value: 2,
         told,
         lost: true,
+        is_past: false,
         may_forget: false,
     })
 }
@@ -206,6 +223,7 @@ async fn killed(bench: &Bench, node: &mut Victim) -> std::io::Result<Killed> {
                     value,
                     told,
                     lost: true,
+                    is_past: false,
                     may_forget: true,
                 });
             }
@@ -302,7 +320,7 @@ async fn judge(bench: &Bench, drilled: Vec<Drilled>) -> Result<usize, Seen> {
 }
 
 /// Reads a key, and tries again until a read succeeds. Returns `None` if none does.
-async fn value_of(reader: &mut super::bench::Worker, key: i64) -> Option<Option<i64>> {
+pub(super) async fn value_of(reader: &mut Worker, key: i64) -> Option<Option<i64>> {
     for _ in 0..100 {
         if let Outcome::Ok(RegisterReturn::Value(value)) = reader.read(key).await {
             return Some(value);

@@ -5,6 +5,9 @@
 //! `fail` for a call that took effect. This mistake stays hidden as long as the node always answers. So the test puts a relay
 //! between the adapter and the node. The relay lets the node carry out a call, but drops the answer. A later read shows whether the
 //! adapter's report was true.
+//!
+//! A client may ask its node for the leader or for a shard, and call that past the relay. This is no mistake, but what needs the relay
+//! is then [not tested](NOT_TESTED).
 
 mod bench;
 mod checks;
@@ -29,6 +32,9 @@ const SERVES: Duration = Duration::from_secs(30);
 const SETTLES: Duration = Duration::from_secs(10);
 /// The time limit for a cluster to become healthy.
 pub const HEALTHY: Duration = Duration::from_secs(60);
+
+/// The first words of a skipped check that applies to the adapter, but could not be made.
+pub const NOT_TESTED: &str = "not tested";
 
 /// The result of a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -129,6 +135,7 @@ fn start(file: &AdapterFile, launch: &Launch) -> Result<OwnNode, String> {
     let needs = [
         (!launch.setup.is_empty(), "`launch.setup`"),
         (!launch.bootstrap.is_empty(), "`launch.bootstrap`"),
+        (file.release().is_some_and(|it| it.is_image()), "an image"),
         (file.release().is_some_and(|it| !it.is_usual()), "a release"),
     ];
     match needs.iter().find(|(needed, _)| *needed) {

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::{
     Checked,
     bench::{Bench, Worker},
-    checks::{Page, Seen, bad, clean, good, skipped, starts, unknown_calls},
+    checks::{Page, Seen, bad, clean, good, past_the_relay, skipped, starts, unknown_calls},
     proxy::{End, Mode},
     scenes::{SCENES, Scene},
 };
@@ -52,7 +52,7 @@ pub(super) async fn all(bench: &Bench, tell: &mut dyn FnMut(&Checked)) -> Vec<Ch
     page.put(unknown_calls(&mut one).await);
     page.put(match scene {
         _ if !bench.has_server() => skipped("there is no connection to cut"),
-        Some(scene) => lies(scene, bench).await,
+        Some(scene) => lies(scene, bench, &one).await,
         None => skipped("none of its calls has an effect that a read could show"),
     });
     page.put(clean(bench, &[&one, &other]));
@@ -150,8 +150,8 @@ async fn distinct(one: &mut Worker, other: &mut Worker) -> Seen {
 }
 
 /// Checks whether the adapter reports a false outcome when a request or its answer is lost. After each loss, another call shows
-/// whether the change really took effect.
-async fn lies(scene: &Scene, bench: &Bench) -> Seen {
+/// whether the change really took effect. `earlier` is a worker that has made calls.
+async fn lies(scene: &Scene, bench: &Bench, earlier: &Worker) -> Seen {
     let mut modes = Vec::new();
     for end in [End::Reset, End::Close] {
         modes.extend((0..3).map(|after| Mode::LoseAnswers { after, end }));
@@ -171,10 +171,7 @@ async fn lies(scene: &Scene, bench: &Bench) -> Seen {
         }
     }
     match drilled {
-        0 => bad(
-            "no call could be tested under a fault: the adapter sent nothing to its node",
-            "the adapter must connect to the address that it is given, and to no other",
-        ),
+        0 => past_the_relay(earlier),
         n => good(format!("{n} interrupted calls, all reported truthfully")),
     }
 }

@@ -6,7 +6,7 @@ use std::{
     net::{Ipv4Addr, SocketAddr},
     sync::{
         Arc,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
@@ -51,6 +51,7 @@ pub(super) struct Proxy {
     pub(super) address: Address,
     mode: watch::Sender<Mode>,
     lost: Arc<AtomicU64>,
+    is_used: Arc<AtomicBool>,
     task: JoinHandle<()>,
 }
 
@@ -61,12 +62,13 @@ impl Proxy {
         let at = listener.local_addr()?;
         let (mode, told) = watch::channel(Mode::Pass);
         let lost = Arc::new(AtomicU64::new(0));
+        let is_used = Arc::default();
         let task = tokio::spawn(serve(
             listener,
             at,
             upstream.clone(),
             told,
-            Arc::clone(&lost),
+            (Arc::clone(&lost), Arc::clone(&is_used)),
         ));
         Ok(Self {
             address: Address {
@@ -75,6 +77,7 @@ impl Proxy {
             },
             mode,
             lost,
+            is_used,
             task,
         })
     }
@@ -83,6 +86,11 @@ impl Proxy {
     pub(super) fn set(&self, mode: Mode) {
         // Unlike `send`, `send_replace` stores the mode even if the channel has no receiver.
         let _ = self.mode.send_replace(mode);
+    }
+
+    /// Returns whether the adapter has ever connected to the relay.
+    pub(super) fn is_used(&self) -> bool {
+        self.is_used.load(Ordering::SeqCst)
     }
 
     /// Returns the number of pieces that were lost so far.
@@ -112,7 +120,7 @@ async fn serve(
     at: SocketAddr,
     upstream: Address,
     mut mode: watch::Receiver<Mode>,
-    lost: Arc<AtomicU64>,
+    (lost, is_used): (Arc<AtomicU64>, Arc<AtomicBool>),
 ) {
     let mut listener = Some(listener);
     // The task of each connection is in this set. When the relay ends, the set is dropped, which ends all connections.
@@ -139,6 +147,7 @@ async fn serve(
         tokio::select! {
             changed = mode.changed() => if changed.is_err() { return },
             accepted = accepted => if let Ok((client, _)) = accepted {
+                is_used.store(true, Ordering::SeqCst);
                 let (upstream, mode, lost) = (upstream.clone(), mode.clone(), Arc::clone(&lost));
                 connections.spawn(relay(client, upstream, mode, lost));
             },

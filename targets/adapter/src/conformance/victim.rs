@@ -22,7 +22,7 @@ impl Victim {
         if let Self::Own(node) = self {
             node.kill();
         }
-        self.order(|it, node| it.kill(node), false).await
+        self.order(|it, node| it.kill(node), false, false).await
     }
 
     /// Starts the node again with the data that it has.
@@ -30,30 +30,35 @@ impl Victim {
         if let Self::Own(node) = self {
             node.again()?;
         }
-        self.order(|it, node| it.start(node), true).await
+        self.order(|it, node| it.start(node), true, false).await
     }
 
-    /// Pauses the node, or lets it continue.
-    pub(super) async fn pause(&self, stopped: bool) -> io::Result<()> {
+    /// Pauses the node, or `all` nodes of its cluster, or lets them continue.
+    pub(super) async fn pause(&self, stopped: bool, all: bool) -> io::Result<()> {
         if let Self::Own(node) = self {
             node.pause(stopped);
         }
         match stopped {
-            true => self.order(|it, node| it.pause(node), false).await,
-            false => self.order(|it, node| it.resume(node), true).await,
+            true => self.order(|it, node| it.pause(node), false, all).await,
+            false => self.order(|it, node| it.resume(node), true, all).await,
         }
     }
 
-    /// Runs a command on the first node of a cluster, while the clients go on. If it `heals`, waits until the cluster is healthy.
-    async fn order(&self, order: Order, heals: bool) -> io::Result<()> {
+    /// Runs a command on the first node of a cluster or on `all`, while the clients go on. If it `heals`, waits until the cluster is
+    /// healthy.
+    async fn order(&self, order: Order, heals: bool, all: bool) -> io::Result<()> {
         let Self::First(cluster, system) = self else {
             return Ok(());
         };
         let (cluster, system) = (cluster.clone(), Arc::clone(system));
         let done = tokio::task::spawn_blocking(move || {
-            let node = &cluster.nodes()[0];
+            let nodes = if all {
+                cluster.nodes()
+            } else {
+                &cluster.nodes()[..1]
+            };
             if let Some(processes) = system.processes() {
-                cluster.remote(&node.name).run(&order(processes, node))?;
+                cluster.on_all(nodes, |node, remote| remote.run(&order(processes, node)))?;
             }
             match heals {
                 true => system.await_healthy(&cluster, HEALTHY),

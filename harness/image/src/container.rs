@@ -1,0 +1,87 @@
+//! How the entry point of an image is started.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Image, list, node::SELF};
+
+/// What differs from the image's own settings, as the flags of `docker run` would say it. All paths are absolute.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Container {
+    /// The entry point. Setting it also drops the image's command.
+    pub entrypoint: Option<Vec<String>>,
+    /// The command, which follows the entry point.
+    pub command: Option<Vec<String>>,
+    /// Further variables.
+    pub env: BTreeMap<String, String>,
+    /// `USER[:GROUP]`.
+    pub user: Option<String>,
+    /// The working directory.
+    pub directory: Option<String>,
+    /// The host name, in place of the node's.
+    pub hostname: Option<String>,
+    /// The addresses of further host names.
+    pub hosts: BTreeMap<String, String>,
+    /// The node's data directory. Each volume is a folder in it.
+    pub data: String,
+    /// Volumes besides those of the image.
+    pub volumes: Vec<String>,
+    /// The files and folders of the node that appear in the image, by their paths there.
+    pub binds: BTreeMap<String, String>,
+    /// The folders that are empty at each start.
+    pub tmpfs: Vec<String>,
+}
+
+impl Container {
+    /// Returns the words that create the volumes. They run on a node, with the image's `bin` on the `PATH`.
+    pub fn create(&self) -> Vec<String> {
+        self.words("create")
+    }
+
+    /// Returns the words that start the entry point, which keeps their process ID. They run like those of [`create`](Self::create).
+    pub fn start(&self) -> Vec<String> {
+        self.words("start")
+    }
+
+    /// Returns words like those of [`create`](Self::create), and their standard input. Unlike a command line, it may hold secrets.
+    pub fn create_privately(&self) -> (Vec<String>, String) {
+        let mut words = self.create();
+        let json = words.pop().unwrap_or_default();
+        (words, json)
+    }
+
+    /// Returns the words that start the container which was created last.
+    pub fn start_created() -> Vec<String> {
+        vec![SELF.to_owned(), "start".to_owned()]
+    }
+
+    /// Returns the program and its arguments.
+    pub fn argv(&self, image: &Image) -> Vec<String> {
+        let (entrypoint, command) = match &self.entrypoint {
+            Some(own) => (&own[..], &[][..]),
+            None => (list(image.config.entrypoint()), list(image.config.cmd())),
+        };
+        [entrypoint, self.command.as_deref().unwrap_or(command)].concat()
+    }
+
+    /// Returns the folder of each volume on the node, by its path in the image.
+    pub fn all_volumes(&self, image: &Image) -> BTreeMap<String, String> {
+        let all = image.volumes().iter().chain(&self.volumes);
+        let all = all.map(|it| format!("/{}", it.trim_matches('/')));
+        let is_covered = |path: &String| self.binds.contains_key(path) || self.tmpfs.contains(path);
+        let folder = |path: &str| {
+            let name = path[1..].replace('-', "--").replace('/', "-");
+            format!("{}/{}", self.data, name.replace("..", "__"))
+        };
+        all.filter(|it| it.len() > 1 && !is_covered(it))
+            .map(|path| (path.clone(), folder(&path)))
+            .collect()
+    }
+
+    fn words(&self, verb: &str) -> Vec<String> {
+        let json = serde_json::to_string(self).expect("all keys are texts");
+        vec![SELF.to_owned(), verb.to_owned(), json]
+    }
+}

@@ -1,0 +1,161 @@
+//! Runs container images on the nodes of a lab, without a container engine.
+//!
+//! [`Image::get`] unpacks an image once, into [`CACHE`]. A node gets it through [`Image::placement`]: an overlay for what the server
+//! writes, and a folder `bin` whose programs lead into the image. A [`Container`] says how the entry point is started.
+//!
+//! A program of the image has its own view of the files, but shares the node's network and processes. So every fault reaches it as it
+//! reaches any other server.
+
+mod accounts;
+mod archive;
+mod container;
+mod layers;
+mod node;
+mod programs;
+mod source;
+
+use std::{
+    fmt, fs, io,
+    path::{Path, PathBuf},
+};
+
+use oci_spec::image::{Config, ImageConfiguration};
+
+pub use self::{
+    container::Container,
+    node::node_main,
+    source::{is_in_engine, is_path},
+};
+
+/// The folder of the unpacked images. Only root may enter it, because images have setuid programs. `harness/lab/src/root.rs` must use
+/// the same path.
+pub const CACHE: &str = "/var/cache/schism/images";
+/// The files of an image, in its folder.
+const ROOT: &str = "root";
+/// The configuration of an image, in its folder.
+const CONFIG: &str = "config.json";
+/// The search path of an image that names none.
+const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+/// The reason why an image cannot be used.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The image does not exist, is damaged, or does not fit.
+    #[error("{0}")]
+    Refused(String),
+    /// This machine or one of its tools has failed.
+    #[error("{0}")]
+    Failed(String),
+}
+
+/// Returns a function that adds to an error what was being done, and to which file.
+fn failed(doing: &str, path: &Path) -> impl Fn(io::Error) -> Error + use<> {
+    let what = format!("cannot {doing} {}", path.display());
+    move |e| Error::Failed(format!("{what}: {e}"))
+}
+
+/// An unpacked image.
+#[derive(Debug, Clone)]
+pub struct Image {
+    name: String,
+    folder: PathBuf,
+    config: Config,
+}
+
+impl Image {
+    /// Returns the image at a [path](is_path) or with a reference, after unpacking it if the cache lacks it. `tell` hears of work that
+    /// takes time.
+    pub fn get(source: &str, tell: &dyn Fn(&str)) -> Result<Self, Error> {
+        Self::get_into(Path::new(CACHE), source, tell)
+    }
+
+    fn get_into(cache: &Path, source: &str, tell: &dyn Fn(&str)) -> Result<Self, Error> {
+        let about = |why| format!("the image {source}: {why}");
+        let name = match is_path(source) {
+            true => source.trim_end_matches('/').rsplit('/').next(),
+            false => None,
+        };
+        let image = source::unpacked(cache, source, tell)
+            .and_then(|folder| Self::at(folder, name.unwrap_or(source)));
+        image.map_err(|error| match error {
+            Error::Refused(why) => Error::Refused(about(why)),
+            Error::Failed(why) => Error::Failed(about(why)),
+        })
+    }
+
+    fn at(folder: PathBuf, name: &str) -> Result<Self, Error> {
+        let file = folder.join(CONFIG);
+        let whole: ImageConfiguration =
+            archive::parse(&fs::read(&file).map_err(failed("read", &file))?, CONFIG)?;
+        Ok(Self {
+            name: name.to_owned(),
+            folder,
+            config: whole.config().clone().unwrap_or_default(),
+        })
+    }
+
+    /// Returns the digest of the image's configuration, which covers all layers. It is the same in every format, and engines call it
+    /// the image's ID.
+    pub fn digest(&self) -> String {
+        let hex = self.folder.file_name().unwrap_or_default();
+        format!("sha256:{}", hex.to_string_lossy())
+    }
+
+    /// Returns the paths that the image declares as volumes.
+    pub fn volumes(&self) -> &[String] {
+        list(self.config.volumes())
+    }
+
+    /// Returns the ports that the image declares, such as `5432/tcp`.
+    pub fn ports(&self) -> &[String] {
+        list(self.config.exposed_ports())
+    }
+
+    /// Returns the signal that asks the server to end, such as `INT`, if the image names one.
+    pub fn stop_signal(&self) -> Option<&str> {
+        let signal = self.config.stop_signal().as_deref()?;
+        Some(signal.strip_prefix("SIG").unwrap_or(signal)).filter(|it| !it.is_empty())
+    }
+
+    /// Returns the command that gives a node of a lab this image, as the new folder `folder`. The folder's `bin` gets the programs that
+    /// belong to the server, and `in-image`, which runs any other. `server` has shell patterns for the server's file. If `is_needed`,
+    /// the image must have it.
+    pub fn placement(
+        &self,
+        folder: &str,
+        server: &[&str],
+        is_needed: bool,
+    ) -> Result<Vec<String>, Error> {
+        let programs = programs::of(self, server);
+        if is_needed && !programs.has_server {
+            let (name, server) = (&self.name, server.join(" or "));
+            return Err(Error::Refused(format!("the image {name} has no {server}")));
+        }
+        Ok(node::placement(self, folder, programs))
+    }
+
+    /// Returns the variables of the image, each with its value.
+    fn environment(&self) -> impl Iterator<Item = (&str, &str)> {
+        let all = list(self.config.env()).iter();
+        std::iter::once(("PATH", PATH)).chain(all.filter_map(|it| it.split_once('=')))
+    }
+
+    fn root(&self) -> PathBuf {
+        self.folder.join(ROOT)
+    }
+}
+
+/// Names the image and its digest.
+impl fmt::Display for Image {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.name, self.digest())
+    }
+}
+
+fn list(words: &Option<Vec<String>>) -> &[String] {
+    words.as_deref().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests;

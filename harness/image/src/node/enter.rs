@@ -1,0 +1,142 @@
+//! Turns this process into a program of an image. It keeps its process ID, its open files and the node's network.
+
+use std::{
+    collections::BTreeMap,
+    convert::Infallible,
+    ffi::OsString,
+    fs::File,
+    io,
+    os::unix::process::CommandExt as _,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use rustix::{
+    fs::{FileType, Gid, Uid},
+    mount::{
+        MountFlags, MountPropagationFlags, UnmountFlags, mount, mount_bind_recursive, mount_change,
+        unmount,
+    },
+    process::pivot_root,
+    thread::{self, CapabilitySet, UnshareFlags},
+};
+
+use crate::{Error, accounts::Account, failed, layers};
+
+/// The capabilities that Docker leaves to root in a container, without `MKNOD`, which a node lacks.
+const KEPT: CapabilitySet = CapabilitySet::CHOWN
+    .union(CapabilitySet::DAC_OVERRIDE)
+    .union(CapabilitySet::FOWNER)
+    .union(CapabilitySet::FSETID)
+    .union(CapabilitySet::KILL)
+    .union(CapabilitySet::SETGID)
+    .union(CapabilitySet::SETUID)
+    .union(CapabilitySet::SETPCAP)
+    .union(CapabilitySet::SETFCAP)
+    .union(CapabilitySet::NET_BIND_SERVICE)
+    .union(CapabilitySet::NET_RAW)
+    .union(CapabilitySet::SYS_CHROOT)
+    .union(CapabilitySet::AUDIT_WRITE);
+
+/// What appears at a path of the image.
+pub(super) enum Mount {
+    /// A file or a folder of the node.
+    Bind(PathBuf),
+    /// An empty folder in memory.
+    Empty,
+}
+
+/// The surroundings of a program.
+pub(super) struct Entry {
+    pub(super) root: PathBuf,
+    /// Their order puts a folder before those within it.
+    pub(super) mounts: BTreeMap<PathBuf, Mount>,
+    pub(super) hostname: String,
+    pub(super) account: Account,
+    pub(super) directory: PathBuf,
+    pub(super) env: BTreeMap<OsString, OsString>,
+}
+
+impl Entry {
+    pub(super) fn exec(self, argv: &[String]) -> Result<Infallible, Error> {
+        let Some((program, args)) = argv.split_first() else {
+            return Err(Error::Refused(
+                "the image has no entry point and no command".to_owned(),
+            ));
+        };
+        self.separate()
+            .map_err(failed("make a namespace for", &self.root))?;
+        for (path, what) in &self.mounts {
+            self.mount(path, what).map_err(failed("mount", path))?;
+        }
+        self.change_root().map_err(failed("enter", &self.root))?;
+        self.change_user()
+            .map_err(failed("change the user for", Path::new(program)))?;
+        let error = Command::new(program)
+            .args(args)
+            .env_clear()
+            .envs(&self.env)
+            .exec();
+        Err(failed("start the image's", Path::new(program))(error))
+    }
+
+    fn separate(&self) -> io::Result<()> {
+        #[expect(unsafe_code, reason = "rustix has no safe way to make a namespace")]
+        // SAFETY: only `UnshareFlags::FILES` can make a descriptor invalid for another thread.
+        unsafe { thread::unshare_unsafe(UnshareFlags::NEWNS | UnshareFlags::NEWUTS) }?;
+        mount_change(
+            "/",
+            MountPropagationFlags::PRIVATE | MountPropagationFlags::REC,
+        )?;
+        Ok(rustix::system::sethostname(self.hostname.as_bytes())?)
+    }
+
+    fn mount(&self, path: &Path, what: &Mount) -> io::Result<()> {
+        let at = layers::inside(&self.root, path)?;
+        match what {
+            Mount::Bind(from) if !from.is_dir() => {
+                at.parent().map_or(Ok(()), layers::directory)?;
+                if !at.exists() {
+                    File::create(&at)?;
+                }
+            }
+            _ => layers::directory(&at)?,
+        }
+        let plain = MountFlags::NOSUID | MountFlags::NODEV;
+        Ok(match what {
+            Mount::Bind(from) => mount_bind_recursive(from, &at),
+            Mount::Empty => mount("tmpfs", &at, "tmpfs", plain, c"mode=1777"),
+        }?)
+    }
+
+    fn change_root(&self) -> io::Result<()> {
+        std::env::set_current_dir(&self.root)?;
+        // This leaves the old root mounted over the new one (pivot_root(2)).
+        pivot_root(".", ".")?;
+        unmount(".", UnmountFlags::DETACH)?;
+        std::env::set_current_dir("/")?;
+        layers::directory(&self.directory)?;
+        std::env::set_current_dir(&self.directory)
+    }
+
+    fn change_user(&self) -> io::Result<()> {
+        let account = &self.account;
+        let (user, group) = (Uid::from_raw(account.user), Gid::from_raw(account.group));
+        // A server may open its log anew, as /dev/stdout.
+        if FileType::from_raw_mode(rustix::fs::fstat(io::stdout())?.st_mode).is_file() {
+            rustix::fs::fchown(io::stdout(), Some(user), None)?;
+        }
+        for capability in (CapabilitySet::all() - KEPT).iter_names().map(|it| it.1) {
+            match thread::remove_capability_from_bounding_set(capability) {
+                // The kernel is older than the capability.
+                Err(rustix::io::Errno::INVAL) => {}
+                removed => removed?,
+            }
+        }
+        thread::set_thread_groups(&Vec::from_iter(
+            account.further_groups.iter().map(|it| Gid::from_raw(*it)),
+        ))?;
+        thread::set_thread_res_gid(group, group, group)?;
+        Ok(thread::set_thread_res_uid(user, user, user)?)
+    }
+}
