@@ -6,11 +6,11 @@
 set -u
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
-trap 'sudo kill -TERM "$(cat "$folder/pid")"' INT TERM
+trap 'is_cut=yes; sudo kill -TERM "$(cat "$folder/pid")"' INT TERM
 # shellcheck disable=SC2016
 sudo --preserve-env="$(compgen -e | paste -s -d , -)" env "PATH=$PATH" \
   sh -c 'umask=$(umask) && umask 022 && echo $$ >"$0" && umask "$umask" && exec "$@"' "$folder/pid" "$@" &
 job=$!
-# A signal ends `wait` early, and then `job` still exists.
-while wait -p ended "$job"; status=$?; [ -z "${ended:-}" ]; do :; done
+# A signal ends `wait` early.
+while is_cut=; wait "$job"; status=$?; [ -n "$is_cut" ]; do :; done
 exit "$status"

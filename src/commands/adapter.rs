@@ -290,6 +290,13 @@ fn attempt(args: &AdapterTryArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     let complaints = tempfile::tempdir().map_err(|e| {
         Failure::infrastructure(format!("cannot create a temporary directory: {e}"))
     })?;
+    // Other settings than those of the user's own `prepare` could add to the data.
+    let kept = terminal
+        .runs()
+        .join(format!(".prepared-{}-{}.json", file.name, workload.name));
+    let settings = std::fs::read(&kept)
+        .ok()
+        .and_then(|it| serde_json::from_slice(&it).ok());
     let target = AdapterTarget::new(file, [(node.name.clone(), at.clone())], PATIENCE)
         .in_space(SPACE)
         .complaining_into(complaints.path().to_owned());
@@ -299,12 +306,15 @@ fn attempt(args: &AdapterTryArgs, terminal: &Terminal) -> Result<Exit, Failure> 
             .await
             .map_err(|why| Failure::infrastructure(format!("{at}: {why}")))?;
         if args.call == PREPARE {
+            // In a folder that cannot be written, later calls use the usual settings.
+            let _ = std::fs::create_dir_all(terminal.runs())
+                .and_then(|()| std::fs::write(&kept, value.to_string()));
             let prepared = workload.prepare(&mut client, value).await;
             return prepared.map(|_| None).map_err(Failure::infrastructure);
         }
         // If it fails, the call shows why.
         if workload
-            .prepare(&mut client, workload.settings())
+            .prepare(&mut client, settings.unwrap_or_else(|| workload.settings()))
             .await
             .is_err()
         {

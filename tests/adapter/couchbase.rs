@@ -106,9 +106,9 @@ fn calls_can_be_tried_by_hand() {
     attempt(&["cas", "key=1", "from=3", "to=4"]).says("outcome  ok\n");
     attempt(&["cas", "key=1", "from=3", "to=5"]).says("(cas-mismatch)");
     attempt(&["read", "key=1", "--workload", "register"]).says("outcome  ok 4\n");
-    attempt(&["add", "key=1", "value=2"]).says("(no-such-counter");
-    attempt(&["prepare", "keys=2", "--workload", "counter"]).says("prepared the workload counter");
     attempt(&["add", "key=1", "value=2"]).says("outcome  ok\n");
+    attempt(&["prepare", "keys=2", "--workload", "counter"]).says("prepared the workload counter");
+    attempt(&["add", "key=99", "value=2"]).says("(no-such-counter");
     attempt(&["read", "key=1", "--workload", "counter"]).says("outcome  ok 2\n");
     // If Couchbase does not know the user, the call certainly did not happen.
     with(

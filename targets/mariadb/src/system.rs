@@ -55,7 +55,13 @@ data=$home/data
 files="--no-defaults --user=$(stat -c %U "$home") --datadir=$data"
 base=$release
 [ ! -d "$release/usr" ] || base=$release/usr
-[ -z "$release" ] || files="$files --basedir=$base" PATH=$base/scripts:$PATH
+if [ -n "$release" ] && [ -e "$release/image" ]; then
+  # An image knows its own folders, and numbers its accounts differently from the node.
+  export SCHISM_IMAGE_USER=0
+  files="--no-defaults --user=root --datadir=$data"
+elif [ -n "$release" ]; then
+  files="$files --basedir=$base" PATH=$base/scripts:$PATH
+fi
 for provider in "$release"/lib/libgalera_smm.so /usr/lib/galera/libgalera_smm.so /usr/lib*/galera-4/libgalera_smm.so; do [ -e "$provider" ] && break; done
 if [ -n "$members" ]; then
   # The server keeps only the last value of this setting, so the user's options are added to ours.

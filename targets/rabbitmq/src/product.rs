@@ -73,6 +73,9 @@ impl kit::Product for Product {
         if options.vhost != USUAL_VHOST && !nodes.is_empty() {
             return Err("vhost: can be set only for a server that is already running".to_owned());
         }
+        if release.is_image() {
+            return Err("image: RabbitMQ needs the entry point of its image; name it in a Compose file, and use --compose FILE --lab N".to_owned());
+        }
         let settings = release.settings();
         configuration::check(settings)?;
         // The health check and the caveats depend on this setting.
