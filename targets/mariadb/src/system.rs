@@ -56,9 +56,10 @@ files="--no-defaults --user=$(stat -c %U "$home") --datadir=$data"
 base=$release
 [ ! -d "$release/usr" ] || base=$release/usr
 if [ -n "$release" ] && [ -e "$release/image" ]; then
-  # An image knows its own folders, and numbers its accounts differently from the node.
+  # An image knows its own folders, and only `nobody` has the same number there as on the node.
   export SCHISM_IMAGE_USER=0
-  files="--no-defaults --user=root --datadir=$data"
+  [ "$(stat -c %U "$home")" = nobody ] || chown -R nobody "$home"
+  files="--no-defaults --user=nobody --datadir=$data"
 elif [ -n "$release" ]; then
   files="$files --basedir=$base" PATH=$base/scripts:$PATH
 fi
