@@ -74,6 +74,28 @@ fn an_old_etcd_follows_its_model_except_for_deletions_at_a_compaction() {
     root::assert_nothing_left(shell.path());
 }
 
+#[test]
+#[ignore = "needs root, sshd and etcd"]
+fn compactions_by_an_operator_and_by_etcd_itself_are_reasons_for_refusals() {
+    let _alone = root::alone(&["etcd"]);
+    let shell = Shell::new();
+    let line = "run etcd --lab 1 --workload revisions --time 5s --set workloads.revisions.without=[commit-if,compact,follow]";
+    for others in [
+        "--set faults.maintenance.chore=compact --set faults.maintenance.every=1s",
+        "--faults none --set target.settings.auto-compaction-retention=1s",
+    ] {
+        run(&shell, &format!("{line} {others}"))
+            .code(0)
+            .says("PASS");
+        let history =
+            std::fs::read_to_string(shell.path().join("runs/latest/history.jsonl")).unwrap();
+        assert!(
+            history.contains(r#""refused":"compacted""#) && !history.contains(r#""f":"compact""#)
+        );
+    }
+    root::assert_nothing_left(shell.path());
+}
+
 mod nightly {
     use super::*;
 

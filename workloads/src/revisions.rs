@@ -31,19 +31,28 @@ pub struct Revisions;
 pub struct RevisionSettings {
     /// The number of keys.
     pub keys: u32,
+    /// The kinds of call that clients leave out: some of [`OPTIONAL`](Revisions::OPTIONAL).
+    pub without: Vec<String>,
+}
+
+impl Revisions {
+    /// The kinds of call that can be left out. Without `grant`, there are no leases.
+    pub const OPTIONAL: [&str; 4] = ["commit-if", "compact", "grant", "follow"];
 }
 
 impl Default for RevisionSettings {
     fn default() -> Self {
-        Self { keys: 8 }
+        Self { keys: 8, without: Vec::new() }
     }
 }
 
 impl Settings for RevisionSettings {
-    const KEYS: &'static [(&'static str, &'static str)] = &[("keys", "keys")];
+    const KEYS: &'static [(&'static str, &'static str)] = &[("keys", "keys"), ("without", "calls to leave out: commit-if, compact, grant, follow")];
 
     fn wrong(&self) -> Option<(&'static str, String)> {
-        zero(&[("keys", self.keys)])
+        let unknown = self.without.iter().find(|name| !Revisions::OPTIONAL.contains(&name.as_str()));
+        let unknown = unknown.map(|name| ("without", format!("`{name}` is not one of {}", Revisions::OPTIONAL.join(", "))));
+        zero(&[("keys", self.keys)]).or(unknown)
     }
 }
 
@@ -178,6 +187,7 @@ impl Generator<Mvcc> for Calls {
         match (&event.moment, self.open.remove(&worker)) {
             (Moment::Invoke(call), _) => self.open.extend([(worker, call.clone())]),
             (Moment::Complete(Outcome::Ok(answer)), Some(call)) if answer.refused.is_none() => self.learn(&call, answer),
+            (Moment::Complete(Outcome::Ok(answer)), _) => self.compacted = self.compacted.max(answer.compacted.unwrap_or(0)),
             _ => {}
         }
     }
@@ -252,10 +262,11 @@ impl Workload for Revisions {
 
     fn load(settings: &RevisionSettings, conditions: &Conditions) -> Option<Load<Mvcc>> {
         let keys = i64::from(settings.keys);
+        let is_lacking = |name: &&str| !conditions.lacks.has(name) || settings.without.iter().any(|it| it == name);
         let calls = Calls {
             rng: conditions.seed.derive("revisions").rng(),
             keys,
-            lacks: conditions.lacks.clone(),
+            lacks: Lacks::these(Mvcc::FUNCTIONS.into_iter().filter(is_lacking)),
             count: 0,
             newest: 1,
             compacted: 1,

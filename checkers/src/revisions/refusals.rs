@@ -10,15 +10,6 @@ use super::{
     timeline::{Timeline, made},
 };
 
-/// Returns the revision that a call needs.
-fn needed_revision(call: &MvccCall) -> Option<i64> {
-    match *call {
-        MvccCall::Range { revision, .. } => revision,
-        MvccCall::Compact { revision } | MvccCall::Follow { revision, .. } => Some(revision),
-        _ => None,
-    }
-}
-
 /// Returns the lease that a call needs.
 fn needed_lease(call: &MvccCall) -> Option<i64> {
     match *call {
@@ -30,7 +21,7 @@ fn needed_lease(call: &MvccCall) -> Option<i64> {
 
 /// Returns whether a compaction to the revision `to` forbids a call. The state at that revision stays, but cannot be compacted again.
 fn is_compacted(call: &MvccCall, to: i64) -> bool {
-    needed_revision(call)
+    call.needed_revision()
         .is_some_and(|own| own < to || own == to && matches!(call, MvccCall::Compact { .. }))
 }
 
@@ -42,7 +33,8 @@ pub(super) fn check(
 ) -> u64 {
     let (spans, mut count) = (case.spans(), 0);
     let compacts = |call: &MvccCall| {
-        needed_revision(call).filter(|_| matches!(call, MvccCall::Compact { .. }))
+        call.needed_revision()
+            .filter(|_| matches!(call, MvccCall::Compact { .. }))
     };
     let compacted = case.highest_before(|call, _| compacts(call));
     // The highest revision to which the calls up to each one may have compacted.
@@ -66,10 +58,11 @@ pub(super) fn check(
             let begun = spans.partition_point(|other| Some(other.invoked) < span.completed);
             let has_reason = |call: &MvccCall| match why {
                 MvccRefusal::Compacted => {
-                    tried[begun.max(1) - 1].is_some_and(|to| is_compacted(call, to))
+                    let furthest = tried[begun.max(1) - 1].max(answer.compacted);
+                    furthest.is_some_and(|to| is_compacted(call, to))
                 }
                 MvccRefusal::Future => {
-                    needed_revision(call) > newest[at].map(|(revision, _)| revision)
+                    call.needed_revision() > newest[at].map(|(revision, _)| revision)
                 }
                 MvccRefusal::NoLease => lease_of(call).is_some_and(|(id, lease)| {
                     !lease.is_some_and(|it| it.grants.iter().any(has_ended))
@@ -107,7 +100,7 @@ pub(super) fn check(
             let is_granted = |grant: &usize| may_precede(&spans[*grant], span);
             let (proof, why) = if call.changes_twice() {
                 (None, "it changes a key twice")
-            } else if needed_revision(call) > Some(answer.revision) {
+            } else if call.needed_revision() > Some(answer.revision) {
                 (None, "its revision is still to come")
             } else if let Some((_, by)) = compacted[at].filter(|(to, _)| is_compacted(call, *to)) {
                 (Some(by), "its revision was compacted")

@@ -2,6 +2,7 @@
 
 use std::{
     hash::{DefaultHasher, Hash as _, Hasher as _},
+    sync::atomic::Ordering::Relaxed,
     time::Duration,
 };
 
@@ -172,6 +173,37 @@ impl EtcdClient {
         answer.found = vec![events];
         Ok(answer)
     }
+
+    /// Returns the revision to which etcd was compacted, after it has refused a call for that reason. If no compaction that the clients
+    /// know of explains that, a watch from the first revision tells.
+    async fn compacted(&mut self, call: &MvccCall) -> Result<i64, GatewayError> {
+        let known = self.watcher.compacted().load(Relaxed);
+        if call
+            .steps()
+            .iter()
+            .chain([call])
+            .any(|step| step.needed_revision().is_some_and(|own| own < known))
+        {
+            return Ok(known);
+        }
+        let (_, from_the_first) = self.request(&MvccCall::Follow {
+            from: 0,
+            to: 999_999,
+            revision: 1,
+        });
+        let mut stream = self.gateway.open("watch", &[from_the_first]).await?;
+        loop {
+            let message = stream.next().await?;
+            let result = message.get("result").ok_or_else(|| refusal(&message))?;
+            let compacted = match number(result, "compact_revision") {
+                0 if is_true(result, "canceled") => return Err(GatewayError::strange(&message)),
+                0 if !result["events"].is_array() => continue,
+                revision => revision.max(1),
+            };
+            self.watcher.compacted().fetch_max(compacted, Relaxed);
+            return Ok(compacted);
+        }
+    }
 }
 
 impl Revised for EtcdClient {
@@ -180,10 +212,20 @@ impl Revised for EtcdClient {
     }
 
     async fn call(&mut self, call: &MvccCall) -> Result<MvccReturn, EtcdError> {
-        self.answer(call).await.or_else(|error| {
+        let mut answer = self.answer(call).await.or_else(|error| {
             let mut answer = MvccReturn::default();
             answer.refused = Some(error.refusal().ok_or(error)?);
-            Ok(answer)
-        })
+            Ok::<_, GatewayError>(answer)
+        })?;
+        match (answer.refused, call) {
+            (Some(MvccRefusal::Compacted), _) => {
+                answer.compacted = Some(self.compacted(call).await?)
+            }
+            (None, MvccCall::Compact { revision }) => {
+                self.watcher.compacted().fetch_max(*revision, Relaxed);
+            }
+            _ => {}
+        }
+        Ok(answer)
     }
 }

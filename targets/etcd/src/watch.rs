@@ -52,6 +52,8 @@ pub(crate) struct Watching {
     pub(crate) progress: Option<bool>,
     /// The compactor, if the run may compact.
     pub(crate) compactor: Option<Arc<Compactor>>,
+    /// The highest revision to which a client of `revisions` knows that etcd was compacted.
+    pub(crate) compacted: Arc<AtomicI64>,
 }
 
 /// The state of a client's watches.
@@ -91,6 +93,11 @@ impl Watcher {
     /// Returns whether the run may compact.
     pub(crate) fn may_compact(&self) -> bool {
         self.settings.compactor.is_some()
+    }
+
+    /// Returns the highest revision to which the clients know that etcd was compacted.
+    pub(crate) fn compacted(&self) -> &AtomicI64 {
+        &self.settings.compacted
     }
 
     /// Notes that the client needs nothing of a log up to this revision.

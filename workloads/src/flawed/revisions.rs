@@ -11,6 +11,9 @@ use rand::RngExt as _;
 use super::{Arrival, assert_alone, codes};
 use crate::Revisions;
 
+/// No flaw: an operator compacts the store, too.
+const OPERATED: &str = "operated";
+
 #[derive(Clone)]
 struct Store {
     flaw: &'static str,
@@ -52,6 +55,9 @@ impl Store {
         match revision {
             _ if revision > self.revision => Err(MvccRefusal::Future),
             _ if revision < self.compacted && self.flaw != "reads what is compacted" => {
+                Err(MvccRefusal::Compacted)
+            }
+            _ if revision == self.compacted && self.flaw == "compacts one too many" => {
                 Err(MvccRefusal::Compacted)
             }
             _ => Ok(()),
@@ -155,6 +161,7 @@ impl Store {
                 self.revision -= 1;
             }
             "restart forgets leases" => self.leases.clear(),
+            OPERATED | "compacts one too many" => self.compacted = last,
             "loses the last change" => self.changes.retain(|it| it.changed < last),
             _ => {}
         }
@@ -162,6 +169,7 @@ impl Store {
         let answer = self.call(call, arrival.now).unwrap_or_else(|why| {
             let mut refusal = MvccReturn::default();
             refusal.refused = Some(why);
+            refusal.compacted = (why == MvccRefusal::Compacted).then_some(self.compacted);
             refusal
         });
         if let Some(unharmed) = unharmed {
@@ -186,10 +194,12 @@ fn run(seed: u64, flaw: &'static str) -> History<Mvcc> {
 
 #[test]
 fn a_correct_store_passes_and_each_flaw_is_found() {
-    assert_eq!(
-        Vec::from_iter(codes::<Revisions>("revisions", |seed| run(seed, ""))),
-        ["pass"]
-    );
+    for correct in ["", OPERATED] {
+        assert_eq!(
+            Vec::from_iter(codes::<Revisions>("revisions", |seed| run(seed, correct))),
+            ["pass"]
+        );
+    }
     for (flaw, expected) in [
         (
             "restart forgets a revision",
@@ -201,6 +211,7 @@ fn a_correct_store_passes_and_each_flaw_is_found() {
         ("absent keys match", &["wrong-branch"]),
         ("reads what is compacted", &["wrongly-accepted"]),
         ("restart forgets leases", &["wrongly-refused"]),
+        ("compacts one too many", &["wrongly-refused"]),
         ("revoke keeps keys", &["lease-outlived"]),
         ("compaction drops its deletions", &["missed-event"]),
     ] {

@@ -56,9 +56,12 @@ pub enum MvccCall {
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct MvccReturn {
-    /// Why the store refused the call, which then has no effect. The other fields then mean nothing.
+    /// Why the store refused the call, which then has no effect. The fields after the next then mean nothing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refused: Option<MvccRefusal>,
+    /// After a refusal, the revision to which the store says that it was compacted. It may have done that by itself, or for an operator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub compacted: Option<i64>,
     /// The revision of the store after the call.
     pub revision: i64,
     /// Whether the condition of a transaction was true.
@@ -125,6 +128,15 @@ impl MvccCall {
             Self::DeleteRange { from, to }
             | Self::Range { from, to, .. }
             | Self::Follow { from, to, .. } => Some((from, to)),
+            _ => None,
+        }
+    }
+
+    /// Returns the revision that the call itself needs. Those of a transaction are in its [steps](Self::steps).
+    pub fn needed_revision(&self) -> Option<i64> {
+        match *self {
+            Self::Range { revision, .. } => revision,
+            Self::Compact { revision } | Self::Follow { revision, .. } => Some(revision),
             _ => None,
         }
     }
