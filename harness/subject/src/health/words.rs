@@ -73,7 +73,8 @@ static SHORTAGES: LazyLock<[Regex; 5]> = LazyLock::new(|| {
         ),
     ];
     errors.map(|(words, number)| {
-        let pattern = format!(r"(?i-u){words}|\berr(no|or|or number)[ :=]+{number}\b");
+        let pattern =
+            format!(r"(?i-u){words}|(\berr(no|or|or number)[ :=]+|sync\(\) returned ){number}\b");
         Regex::new(&pattern).expect("the pattern is valid")
     })
 });

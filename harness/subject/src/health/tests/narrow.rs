@@ -77,6 +77,14 @@ fn an_error_that_was_handled_does_not_excuse_a_later_exit() {
     let undated = format!("{EIO}\n{}", "serving\n".repeat(99));
     let undated = exit("n1", 50, Circumstance::Running, "1", &undated);
     assert_eq!(under("disk", Lasts::Fault, undated), ["crashed"]);
+    assert_eq!(
+        ends(17, "134", &[(17, "[FATAL] fdatasync() returned 5")]),
+        ["!excused"]
+    );
+    assert_eq!(
+        ends(17, "134", &[(17, "[FATAL] fdatasync() returned 9")]),
+        ["crashed"]
+    );
     // The report of a death may take long, and so may a shutdown.
     assert_eq!(ends(47, "134", &[(40, EIO), (40, ASSERTION)]), ["!excused"]);
     let shutdown = [vec![(11, EIO)], vec![(17, "closing a segment"); 300]].concat();
