@@ -264,6 +264,11 @@ pub trait Processes: Send + Sync {
     fn bypasses_libc(&self) -> bool {
         false
     }
+    /// Returns whether the first start runs an installer that creates the data, as `mysqld --initialize` does. An installer does not
+    /// promise to survive a crash.
+    fn installs_data(&self) -> bool {
+        false
+    }
 }
 
 /// The capability to make the wall clock of a single node wrong. All commands are idempotent.

@@ -152,6 +152,10 @@ pub trait Daemons: Send + Sync {
     fn bypasses_libc(&self) -> bool {
         false
     }
+    /// Returns whether the first start runs an installer. See [`Processes::installs_data`].
+    fn installs_data(&self) -> bool {
+        false
+    }
     /// Returns the name of the signal that asks the daemon to end. The default is `TERM`.
     fn ends_by(&self) -> &str {
         "TERM"
@@ -208,5 +212,8 @@ impl<T: Daemons> Processes for T {
     }
     fn bypasses_libc(&self) -> bool {
         Daemons::bypasses_libc(self)
+    }
+    fn installs_data(&self) -> bool {
+        Daemons::installs_data(self)
     }
 }

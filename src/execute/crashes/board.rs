@@ -206,6 +206,11 @@ impl Shared {
         self.tally.classes = self.queue.classes() as u64;
     }
 
+    /// Returns the number of troubles for which a trial waits.
+    pub(super) fn waiting(&self) -> usize {
+        self.troubles.values().filter(|end| end.is_none()).count()
+    }
+
     pub(super) fn count(&mut self, end: &End) {
         let tally = &mut self.tally;
         match end {

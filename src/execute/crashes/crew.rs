@@ -54,8 +54,13 @@ pub(super) fn work(
     plan.ui.phase("states", time);
     keep::offer(plan, bench, board, own, None)?;
     let mut notes = Vec::new();
+    let installs = bench
+        .service
+        .system()
+        .processes()
+        .is_some_and(|it| it.installs_data());
     let stages = [Stage::Unprepared, Stage::Unformed].into_iter();
-    for stage in stages {
+    for stage in stages.filter(|_| !installs) {
         if origin.early.is_none()
             && passes(plan, bench, &origin, &origin.recording.beginning(), stage)?
         {
@@ -65,10 +70,11 @@ pub(super) fn work(
     notes.extend(match origin.early {
         Some(Stage::Unformed) => Some("a new cluster needs further steps, so after a crash in its first start, the servers only have to start"),
         Some(_) => None,
+        None if installs => Some("the first start runs an installer, and is not cut"),
         None => Some("the servers do not start by themselves on new directories, so their first start is not cut"),
     });
     notes.extend(origin.recording.has_mappings().then_some("the servers write through memory mappings, so kills are not tried while such a file exists"));
-    notes.extend(origin.recording.is_sampled().then_some("at times, hundreds of files were not synced; only a sample of the states from those times is counted and tried"));
+    notes.extend(origin.recording.is_sampled().then_some("at times, hundreds of files, names or sizes were not synced; only a sample of the states from those times is counted and tried"));
     let (origin, usual) = (Arc::new(origin), bench.usual);
     let tally = |change: &dyn Fn(&mut subject::crashes::Tally)| change(&mut board.lock().tally);
     tally(&|it| (it.operations, it.labs) = (origin.recording.operations() as u64, 1));
@@ -105,18 +111,20 @@ pub(super) fn work(
         })];
         let mut idle = Idle::now();
         while !crew.iter().all(|one| one.is_finished()) {
-            let (tally, is_over) = {
+            let (tally, is_over, waiting) = {
                 let shared = board.lock();
-                (shared.tally.clone(), shared.is_over)
+                (shared.tally.clone(), shared.is_over, shared.waiting())
             };
             plan.ui.states(tally.tried, tally.states, &tally.words());
             let has_room =
                 || headroom::left().is_none_or(|left| left > MEMORY * (nodes as u64 + 1));
             let more = match (plan.options.labs, idle.over(LOOK)) {
-                _ if is_over || is_stuck.load(Relaxed) => 0,
+                _ if is_over || tally.states == 0 || is_stuck.load(Relaxed) => 0,
                 (Some(labs), _) => labs.get() - crew.len(),
                 (None, Some(idle)) if coming.load(Relaxed) == 0 && has_room() => {
+                    // Other work takes the processor from labs that wait for a server which may never serve.
                     ((idle + 1.0 - IDLE) as usize)
+                        .max(usize::from(waiting >= crew.len()))
                         .min(crew.len())
                         .min(LABS * processors - crew.len())
                 }

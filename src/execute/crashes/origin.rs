@@ -1,6 +1,9 @@
 //! A recording with the calls and the faults that belong to it.
 
-use std::{sync::Arc, time::Instant};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use agent::crashes::{Recording, State, Ways};
 use history::{Nanos, fault::FaultEvent};
@@ -68,6 +71,8 @@ impl Origin {
     /// Returns the states, each with its class.
     pub(super) fn tasks(self: &Arc<Self>, mut ways: Ways) -> Vec<(Class, Task)> {
         ways.again = self.after.is_none();
+        // An installer makes thousands of operations, whose states would take minutes to count.
+        ways.since = (self.early.is_none()).then(|| self.zero + Duration::from_nanos(self.ready.0));
         let answers = self.answers();
         let task = |mut state: State| {
             let stage = self.stage(&state)?;

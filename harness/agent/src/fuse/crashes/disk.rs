@@ -48,7 +48,7 @@ pub(super) enum Tear {
     Size,
 }
 
-/// The most files and names that may wait for a sync while all states are listed. The work grows with the cube of their number.
+/// The most files, names and sizes that may wait for a sync while all states are listed. The work grows with the cube of their number.
 const CROWD: usize = 128;
 /// In a larger crowd, the number of cuts while it doubles, and of the places in it at which each cut loses something.
 const SAMPLES: usize = 4;
@@ -247,10 +247,22 @@ impl Disk {
         gains.fold(self.hash_with(names), u64::wrapping_add)
     }
 
-    /// Returns the distance between two operations, files or names that get states of their own. It is 1, unless a crowd of files and
-    /// names waits for a sync, as while a server creates its data directory.
+    /// Returns the times of all that waits in the journal: names, and changes that are durable once it is committed.
+    fn entries(&self) -> impl Iterator<Item = u64> {
+        let sizes = self
+            .held
+            .values()
+            .flatten()
+            .filter(|(it, _)| it.awaits_commit);
+        sizes
+            .map(|(it, _)| it.at)
+            .chain(self.journal.iter().map(|it| it.0))
+    }
+
+    /// Returns the distance between two operations, files or names that get states of their own. It is 1, unless a crowd of files,
+    /// names and sizes waits for a sync, as while a server creates its data directory.
     pub(super) fn stride(&self) -> usize {
-        match self.held.len() + self.journal.len() {
+        match self.held.len() + self.entries().count() {
             ..=CROWD => 1,
             crowd => crowd / SAMPLES,
         }
@@ -265,16 +277,8 @@ impl Disk {
             (Way::Writes, self.hash_after(&self.names, Way::Writes)),
             (Way::Names(0), self.hash_with(&self.durable.names)),
         ];
-        let sizes = self
-            .held
-            .values()
-            .flatten()
-            .filter(|(it, _)| it.awaits_commit);
-        let times = sizes
-            .map(|(it, _)| it.at)
-            .chain(self.journal.iter().map(|it| it.0));
         let (mut names, mut journal) = (None, self.journal.iter().peekable());
-        let (times, stride) = (BTreeSet::from_iter(times), self.stride());
+        let (times, stride) = (BTreeSet::from_iter(self.entries()), self.stride());
         let apart = if stride > 1 {
             times.len() / SAMPLES + 1
         } else {

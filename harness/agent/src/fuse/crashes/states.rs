@@ -32,6 +32,8 @@ pub struct Ways {
     pub torn: bool,
     /// Whether another crash may follow. A kill that leaves unsynced data then differs from the same files when they are synced.
     pub again: bool,
+    /// The time before which no crash falls.
+    pub since: Option<Instant>,
 }
 
 /// What some servers have done to their data directories.
@@ -237,7 +239,8 @@ impl Recording {
             };
             if record.1.is_operation() {
                 uncut += 1;
-                if all.iter().all(|it| uncut >= it.disk.stride()) {
+                let is_late_enough = ways.since.is_none_or(|since| record.0 >= nanos(since));
+                if is_late_enough && all.iter().all(|it| uncut >= it.disk.stride()) {
                     self.cut(&mut all, (record.0, Some(dir)), ways, &mut found);
                     uncut = 0;
                 }

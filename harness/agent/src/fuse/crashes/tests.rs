@@ -21,6 +21,7 @@ const KILLS: Ways = Ways {
     files: false,
     torn: false,
     again: false,
+    since: None,
 };
 const ALL: Ways = Ways {
     kill: true,
@@ -29,6 +30,7 @@ const ALL: Ways = Ways {
     files: true,
     torn: true,
     again: false,
+    since: None,
 };
 
 /// Writes a trace by hand. Its deeds come at the times `first`, `first + 10` and so on.
@@ -310,4 +312,43 @@ fn a_crowd_of_unsynced_files_is_sampled_and_what_follows_is_not() {
     };
     let (few, many) = (with(64), with(1000));
     assert!(!few.0 && many.0 && many.1 < 2 * few.1, "{few:?} {many:?}");
+}
+
+#[test]
+fn a_crowd_of_sizes_of_one_file_is_sampled() {
+    let with = |crowd: u64| {
+        let mut script = Script::new(10);
+        script.create("f").sync(1);
+        for to in 1..=crowd {
+            let (change, at) = (Change::Resize { to }, script.now);
+            script.note(Deed::Change(
+                1,
+                Waiting {
+                    change,
+                    at,
+                    awaits_commit: true,
+                },
+            ));
+        }
+        let recording = Recording::first(vec![script.trace], instant(0), instant(script.now));
+        (recording.is_sampled(), recording.states(ALL).len())
+    };
+    let (few, many) = (with(100), with(3000));
+    assert!(
+        !few.0 && few.1 > 100 && many.0 && many.1 < 3 * few.1,
+        "{few:?} {many:?}"
+    );
+}
+
+#[test]
+fn no_crash_falls_before_the_time_that_is_given() {
+    let mut script = Script::new(10);
+    script.create("f").write(1, 0, "a").sync(1).write(1, 0, "b");
+    let since = Some(instant(script.now));
+    script.write(1, 0, "c");
+    let recording = recording(&[&script]);
+    let states = recording.states(Ways { since, ..ALL });
+    let left = BTreeSet::from_iter(states.iter().map(|it| files(&recording, it)));
+    // What was written before that time can still be lost.
+    assert_eq!(Vec::from_iter(left), ["f=a", "f=b", "f=c"]);
 }
