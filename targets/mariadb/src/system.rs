@@ -74,7 +74,8 @@ if [ -n "$members" ]; then
     --wsrep-node-address="$address" --wsrep-node-name="$name" --wsrep-sst-method=rsync --binlog-format=ROW --innodb-autoinc-lock-mode=2 \
     "$@" --wsrep-provider-options="$galera"
 fi
-set -- $files --port="$port" --bind-address=0.0.0.0 --socket="$home/socket" --pid-file="$home/mariadbd.pid" --skip-name-resolve \
+# With TLS, a server from 11.4 on spends seconds of each start on a new key.
+set -- $files --skip-ssl --port="$port" --bind-address=0.0.0.0 --socket="$home/socket" --pid-file="$home/mariadbd.pid" --skip-name-resolve \
   --max-connections=500 --innodb-buffer-pool-size=128M --innodb-log-file-size=64M --innodb-use-native-aio=0 \
   --character-set-server=utf8mb4 "$@"
 position() {
@@ -421,6 +422,10 @@ impl Daemons for Mariadb {
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
         }
+    }
+
+    fn installs_data(&self) -> bool {
+        true
     }
 }
 

@@ -9,6 +9,9 @@ source=source replica=replica list=allowlist redo=--innodb-redo-log-capacity=64M
 [ "$version" -ge 80030 ] || redo=--innodb-log-file-size=32M
 [ "$version" -ge 80026 ] || source=master replica=slave
 [ "$version" -ge 80022 ] || list=whitelist
+# Some builds look for their plugins in the wrong folder.
+plugins=$(readlink -f "$(command -v mysqld)") && plugins=${plugins%/*/*}/lib/plugin
+[ ! -d "$plugins" ] || set -- --plugin-dir="$plugins" "$@"
 
 case $role in
   group)

@@ -294,6 +294,10 @@ pub(super) fn leads() -> Vec<String> {
 }
 
 impl Daemons for Mysql {
+    fn installs_data(&self) -> bool {
+        true
+    }
+
     fn daemon(&self, node: &Node) -> Daemon {
         let at = self
             .nodes
