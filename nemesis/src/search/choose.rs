@@ -33,6 +33,8 @@ const SECONDS: f64 = 0.3;
 const QUEUE: usize = 64;
 /// The share of crashes at a file operation in which the rest of the disk goes on until the crash.
 const ALONE: f64 = 0.5;
+/// A cause is likely to bring a moment about if it has done so in this share of its episodes.
+const LIKELY: f64 = 0.2;
 /// The share of blind episodes in which all nodes lose power, if the faults allow that.
 const BLACKOUTS: f64 = 0.25;
 
@@ -319,11 +321,13 @@ impl Chooser {
             let (cost, way) = self.cheapest_way(&cue, crashes, &costs, &mut rng)?;
             let (cause, share) = self.likeliest_cause(&cue, &mut rng)?;
             let here = self.run.moments.get(&cue.moment());
-            // Other clusters had other settings and workloads, so their moments may not come here.
+            // Other clusters had other sizes, settings and workloads, so their moments may not come here. A trap for one is worth
+            // its wait only together with a likely cause that this cluster has not had yet.
+            let is_untried = cue.phase.is_none() && !self.run.causes.contains_key(cause);
             let doubt = match here.is_some_and(|here| here.seen > 0) {
                 true => 4.0 * (1.0 - share),
-                false if self.run.causes.contains_key(cause) => 8.0,
-                false => 8.0 * (1.0 - share),
+                false if is_untried && share >= LIKELY => 8.0 * (1.0 - share),
+                false => return None,
             };
             let is_other = cue.log.is_some() != at_logs;
             let pair = (is_other, cost + doubt, cue, way, (cause, share));
@@ -545,7 +549,9 @@ impl Chooser {
             .iter()
             .filter(|means| means.fault.kind() == Kind::Maintenance);
         let chores: Vec<Means> = chores.cloned().collect();
-        let some: Vec<&Means> = chores.sample(&mut self.rng, 2).collect();
+        // A chore may bring a snapshot about, but it may also remove what the follower would have tripped over.
+        let count = self.rng.random_range(0..=2);
+        let some: Vec<&Means> = chores.sample(&mut self.rng, count).collect();
         Opening::Lag(
             Box::new(cut),
             *BEHIND.choose(&mut self.rng).expect("there are distances"),

@@ -98,8 +98,8 @@ impl<'a> Costs<'a> {
             + if cue.phase.is_some() { 1.5 } else { 0.0 }
             + family.struck.values().sum::<u64>() as f64
             + self.struck(all) as f64
-            // A moment that does not come is put off in all ways.
-            + 4.0 * all.not_reached.saturating_sub(all.struck) as f64;
+            // A moment that does not come is put off in all ways, and faster than strikes raise the cost of the others.
+            + 4.0 * (all.not_reached.saturating_sub(all.struck) as f64).powi(2);
         let way = way.rank(cue)?
             + 4.0 * (self.struck(own) + own.not_reached) as f64
             + 1.5 * count(&family.struck)

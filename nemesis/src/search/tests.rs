@@ -302,13 +302,16 @@ fn a_search_goes_on_from_its_memory_and_avoids_what_it_is_told_to() {
         avoid: vec![SNAPSHOT.to_owned()],
         ..Search::default()
     };
-    let (_, coverage) = search("kill,maintenance", &options, &memory, (40, 1));
+    let (plots, coverage) = search("kill,maintenance", &options, &memory, (40, 1));
     let struck = |moment: &str| coverage.moments[moment].tries().struck;
-    assert_eq!((struck(WAL), struck(SNAPSHOT)), (0, 0));
+    assert_eq!(struck(SNAPSHOT), 0);
+    // The worn moment only serves to bring a start about.
+    let mut last = plots.iter().filter_map(|plot| plot.strikes.last());
+    assert!(last.all(|strike| strike.cue.moment() != WAL));
     assert!(struck(REPLAY) > 0);
 
     memory.merge(&coverage);
-    assert_eq!(memory.moments[WAL].tries().struck, 100);
+    assert_eq!(memory.moments[WAL].tries().struck, 100 + struck(WAL));
     assert_eq!(memory.moments[WAL].seen, 40 * 90);
     assert_eq!(memory.moments[SNAPSHOT].first, Nanos::from_secs(5));
     assert!(memory.episodes.is_empty());
@@ -324,4 +327,26 @@ fn a_power_failure_follows_a_failed_sync_and_nothing_else() {
         assert_eq!(then, is_sync.then_some("lose-unsynced"), "{strike:?}");
     }
     assert!(strikes.iter().any(|strike| strike.then.is_some()));
+}
+
+#[test]
+fn a_search_hardly_waits_for_moments_that_only_other_clusters_had() {
+    let mut memory = Coverage::default();
+    for (cause, phase) in [("kill", ""), ("kill", " while starting"), ("partition", "")] {
+        memory.causes.insert(cause.to_owned(), 10);
+        for file in ["epoch", "vote", "term", "peers"] {
+            let moment = format!("rename {cause}/{file}{phase}");
+            let covered = memory.moments.entry(moment).or_default();
+            (covered.seen, covered.after) = (30, [(cause.to_owned(), 10)].into());
+        }
+    }
+    for seed in 0..20 {
+        let (_, coverage) = search("kill,maintenance", &Search::default(), &memory, (60, seed));
+        let theirs = memory
+            .moments
+            .keys()
+            .filter_map(|it| coverage.moments.get(it));
+        let misses: u64 = theirs.map(|it| it.tries().not_reached).sum();
+        assert!(misses <= 2, "{seed}: {coverage:?}");
+    }
 }
