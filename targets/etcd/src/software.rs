@@ -22,7 +22,8 @@ pub(crate) const ETCD: Software = Software {
             "50",
             "snapshots that are sent to a member that lags",
         ),
-        Tiny::new("auto-compaction-retention", "5s", "compactions"),
+        // A shorter time would end the watches of a member that lags, and hide what a snapshot does to them.
+        Tiny::new("auto-compaction-retention", "20s", "compactions"),
         Tiny::new("compaction-batch-limit", "10", "compactions in many steps"),
         Tiny::new(
             "backend-batch-limit",
