@@ -407,10 +407,16 @@ impl<'a> Drive<'a> {
         let mut open = Vec::new();
         for (filed, symptom) in filed.iter().zip(&outcome.symptoms) {
             let bug = &hunt.bugs[filed.bug];
+            let after = Vec::from_iter(
+                symptom
+                    .after
+                    .iter()
+                    .map(|(kind, what)| format!("{kind}: {what}")),
+            );
             let event = json!({
                 "bug": bug.id, "standing": bug.standing, "codes": symptom.codes, "title": symptom.finding.title,
-                "explanation": symptom.finding.explanation, "signature": symptom.signature, "after": symptom.after,
-                "workload": plan.workload, "nodes": plan.nodes, "cluster": plan.what, "run": cluster.run,
+                "explanation": symptom.finding.explanation, "signature": symptom.signature, "after": after,
+                "workload": plan.workload, "nodes": plan.nodes, "cluster": plan.what, "way": plan.way(), "run": cluster.run,
             });
             self.screen.emit("finding", event);
             open.extend(filed.examine.then_some((filed.bug, symptom)));

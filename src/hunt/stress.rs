@@ -1,5 +1,7 @@
 //! Draws the faults of a cluster: their kinds, their aim and their density, or the steps of an operator.
 
+use std::collections::BTreeSet;
+
 use nemesis::{Kind, story::KINDS};
 use serde_json::{Map, Value, json};
 
@@ -27,7 +29,7 @@ pub(super) enum Manner {
     Behind,
     /// Faults strike at random times.
     Blind,
-    /// Nothing fails. An operator does routine work, and then upgrades or restarts the nodes. Most failures of upgrades need no
+    /// An operator does routine work, and then the nodes are upgraded, restarted or killed. Most failures of upgrades need no
     /// timing, but a state that earlier work has left (Zhang et al., SOSP 2021).
     Routine,
     /// There are no faults, but many clients contend for few keys.
@@ -72,6 +74,8 @@ impl Manner {
 pub(super) struct Stress<'a> {
     /// The kinds of fault, each with the share of the clusters that should have it.
     pub(super) kinds: &'a [(Kind, f64)],
+    /// The kinds of fault that may be needed for a known bug.
+    pub(super) blamed: &'a BTreeSet<String>,
     pub(super) nodes: usize,
     /// The names of the nodes. Further ones may follow.
     pub(super) names: &'a [String],
@@ -85,13 +89,23 @@ impl Stress<'_> {
         self.kinds.iter().any(|(other, _)| *other == kind)
     }
 
+    /// Returns the factor by which a kind of fault comes less often. A known bug ends many of the clusters that have its fault, and so
+    /// hides other bugs. Without kills and chores, a search would have little to do.
+    fn restraint(&self, kind: Kind) -> f64 {
+        let is_basic = matches!(kind, Kind::Kill | Kind::Maintenance);
+        match self.blamed.contains(kind.word()) && !is_basic {
+            true => 0.5,
+            false => 1.0,
+        }
+    }
+
     /// Returns whether an operator has any work to do, and can restart the nodes.
     pub(super) fn has_routine(&self) -> bool {
         let any = |kinds: &[Kind]| kinds.iter().any(|kind| self.has(*kind));
         any(&ROUTINE) && any(&RESTARTS)
     }
 
-    /// Draws the schedule of [`Manner::Routine`]: some tasks, and a restart. An upgrade may stop halfway for all the chores. Then it
+    /// Draws the schedule of [`Manner::Routine`]: some tasks, and a restart or a crash. An upgrade may stop halfway for all the chores. Then it
     /// all begins again.
     pub(super) fn routine(&self, deck: &mut Deck) -> Value {
         let step = |kind: Kind, options: Value| json!({ "inject": { kind.word(): options }, "for": "300ms" });
@@ -135,6 +149,12 @@ impl Stress<'_> {
                 let on = json!({ "gap": gap, "how": "rolling", "to": "new" });
                 steps.push(step(Kind::Upgrade, on));
             }
+        } else if !self.has(Kind::Upgrade)
+            && self.has(Kind::Kill)
+            && deck.one("ending", &["crash", "restart"]) == Some("crash")
+        {
+            // A server that is asked to end writes its state anew, which may cover what the work has left on disk.
+            steps.extend([rest.clone(), step(Kind::Kill, json!({ "at": "all" }))]);
         } else {
             let restart = RESTARTS.into_iter().find(|kind| self.has(*kind));
             steps.extend(restart.map(|kind| step(kind, json!({ "gap": gap }))));
@@ -165,7 +185,9 @@ impl Stress<'_> {
         // One kind is certain, so that each has its turn soon. Chores alone would test little.
         let strikes = |kind: Kind| kind != Kind::Maintenance || kinds.len() == 1;
         let striking = Vec::from_iter(kinds.iter().filter(|(kind, _)| strikes(*kind)));
-        let named = striking.iter().map(|(kind, share)| (kind.word(), *share));
+        let named = striking
+            .iter()
+            .map(|(kind, share)| (kind.word(), share * self.restraint(*kind)));
         let certain = deck.position("fault", named).map(|at| striking[at].0);
         let mut aims = AIMS.to_vec();
         aims.retain(|(aim, _)| *aim != "leader" || abilities.leader);
@@ -191,9 +213,11 @@ impl Stress<'_> {
             let share = match kind {
                 Kind::Maintenance | Kind::Kill | Kind::LoseUnsynced | Kind::Disk if has_all => 1.0,
                 Kind::Maintenance | Kind::Kill if manner.searches() => share.max(0.9),
-                Kind::LoseUnsynced | Kind::Disk if manner.searches() => share.max(0.8),
+                Kind::LoseUnsynced | Kind::Disk if manner.searches() => {
+                    share.max(0.8) * self.restraint(*kind)
+                }
                 Kind::Partition if manner == Manner::Behind => 1.0,
-                _ => *share,
+                _ => share * self.restraint(*kind),
             };
             if Some(*kind) != certain && !deck.chance(share) {
                 continue;
@@ -208,7 +232,8 @@ impl Stress<'_> {
                 Kind::Partition if aim == "one" || aim == "leader" => fault["at"] = json!(aim),
                 Kind::Maintenance => {
                     fault = json!({ "every": "3s", "for": "200ms" });
-                    if !manner.searches() && deck.chance(0.5) {
+                    // One chore may repair what another has damaged.
+                    if !has_all && deck.chance(0.5) {
                         fault["chore"] = json!(deck.some(&Vec::from_iter(&abilities.chores)));
                     }
                 }

@@ -1,6 +1,9 @@
 //! Keeps count of what a hunt has tried and found. This module starts no process and writes no file.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use checkers::health::{CRASHED, DIVERGED, NO_RECOVERY};
 use chrono::NaiveDate;
@@ -50,6 +53,8 @@ pub(super) struct Tally {
     suspects: BTreeSet<(usize, String)>,
     /// The workloads whose histories have shown a bug.
     violated: BTreeSet<&'static str>,
+    /// The kinds of fault that came before each bug every time, by its position.
+    needs: BTreeMap<usize, BTreeSet<String>>,
 }
 
 /// A symptom, filed under a bug.
@@ -58,6 +63,8 @@ pub(super) struct Filed {
     pub(super) bug: usize,
     /// Whether the bug should be repeated from this run.
     pub(super) examine: bool,
+    /// Whether the symptom is new, or has come without a kind of fault that it always had so far. Its cause may then be another.
+    is_news: bool,
 }
 
 impl Tally {
@@ -84,6 +91,7 @@ impl Tally {
             overhead: Duration::ZERO,
             suspects: BTreeSet::new(),
             violated: BTreeSet::new(),
+            needs: BTreeMap::new(),
             record,
             baseline,
             today,
@@ -97,11 +105,13 @@ impl Tally {
 
     /// Returns the symptoms that may be of a known bug, and so must not end a cluster.
     pub(super) fn known(&self) -> Known {
-        let mut bugs = self.record.hunt.bugs.iter();
+        let bugs = &self.record.hunt.bugs;
+        let repeated = self.needs.iter().filter(|(at, _)| bugs[**at].seen > 1);
         Known {
             is_any: self.accepts_any(),
-            crashes: bugs.any(|bug| bug.code == CRASHED),
+            crashes: bugs.iter().any(|bug| bug.code == CRASHED),
             workloads: self.violated.clone(),
+            faults: repeated.flat_map(|(_, kinds)| kinds.clone()).collect(),
         }
     }
 
@@ -189,7 +199,7 @@ impl Tally {
         let keep = match outcome.verdict {
             _ if has_new_lead => true,
             Ending::Pass => false,
-            Ending::Fail => (filed.iter()).any(|it| it.examine || hunt.bugs[it.bug].seen == 1),
+            Ending::Fail => filed.iter().any(|it| it.examine || it.is_news),
             // The folder has the report of a bug in schism.
             _ if outcome.exit == Exit::Bug.code() => true,
             verdict => {
@@ -297,8 +307,13 @@ impl Tally {
                 bug.moments.push(moment.clone());
             }
         }
+        let kinds = BTreeSet::from_iter(symptom.after.iter().map(|(kind, _)| kind.clone()));
+        let needs = self.needs.entry(at).or_insert_with(|| kinds.clone());
+        let is_news = bug.seen == 1 || !needs.is_subset(&kinds);
+        needs.retain(|kind| kinds.contains(kind));
         Filed {
             bug: at,
+            is_news,
             examine: is_open && bug.hits == 0 && bug.seen <= CHANCES,
         }
     }

@@ -75,8 +75,8 @@ pub(crate) struct Symptom {
     pub(crate) signature: String,
     /// The documented behaviour that explains the findings.
     pub(crate) caveat: Option<String>,
-    /// The faults that began before the first finding ended, in words.
-    pub(crate) after: Vec<String>,
+    /// The faults that began before the first finding ended, each as its kind and what it did.
+    pub(crate) after: Vec<(String, String)>,
 }
 
 impl Outcome {
@@ -233,7 +233,7 @@ pub(super) fn symptoms(
             also: Vec::new(),
             codes: vec![found.code.clone()],
             caveat: caveat.map(|caveat| caveat.text.clone()),
-            after: after.map(|f| format!("{}: {}", f.kind, f.what)).collect(),
+            after: after.map(|f| (f.kind.clone(), f.what.clone())).collect(),
             finding: found,
             signature,
         };

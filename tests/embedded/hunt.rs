@@ -89,7 +89,11 @@ fn a_full_disk_does_not_hide_a_bug() {
     let ended = support::ended(output.expect("unshare starts")).code(1);
     let ended = ended.says("✗ bug ").says("the hunt was not saved");
     let events = events(&ended);
-    assert!(events.iter().any(|event| event["type"] == "finding"));
+    assert!(
+        events
+            .iter()
+            .any(|event| event["type"] == "finding" && event["way"].is_string())
+    );
     assert_eq!(events[events.len() - 1]["bugs"][0]["standing"], "new");
 }
 

@@ -101,6 +101,24 @@ impl Swarm {
         self.put(layers, WORKLOAD, workload)
     }
 
+    /// Draws the calls that the workload leaves out. A bug in one kind of call would otherwise hide those in all others.
+    pub(super) fn leave_out_calls(
+        &self,
+        deck: &mut Deck,
+        layers: &mut Layers,
+    ) -> Result<(), Failure> {
+        if layers.config()?.workload.0 != Revisions::NAME
+            || deck.word("calls", &[("all", 1.0), ("some", 2.0)]) == "all"
+        {
+            return Ok(());
+        }
+        self.put(
+            layers,
+            "workloads.revisions.without",
+            deck.some(&Revisions::OPTIONAL),
+        )
+    }
+
     /// Draws the rate, the clients, the share of reads and the sizes of the workload. Returns true if the rate is unlimited.
     pub(super) fn load(
         &self,

@@ -86,6 +86,8 @@ pub(super) struct Known {
     pub(super) crashes: bool,
     /// The workloads in whose histories a violation may be.
     pub(super) workloads: BTreeSet<&'static str>,
+    /// The kinds of fault that a bug has had each time that it came, if it came more than once.
+    pub(super) faults: BTreeSet<String>,
 }
 
 /// A cluster to run.
@@ -109,6 +111,19 @@ impl Plan {
     /// Returns the setting and the value under which the deck has counted its manner.
     pub(super) fn manner(&self) -> (&'static str, String) {
         (Manner::setting(self.nodes), format!("{:?}", self.manner))
+    }
+
+    /// Returns the name of the way in which the cluster is stressed.
+    pub(super) fn way(&self) -> &'static str {
+        match self.manner {
+            Manner::Search => "moments",
+            Manner::Behind => "catching up",
+            Manner::Blind => "blind",
+            Manner::Routine => "in turn",
+            Manner::Contention => "no faults",
+            Manner::Story => "story",
+            Manner::Crashes => "crash states",
+        }
     }
 
     /// Describes the cluster as if it had only these kinds of fault. An empty list changes nothing.
@@ -290,6 +305,7 @@ impl Swarm {
         kinds.retain(|(kind, _)| self.is_possible(*kind, nodes, &abilities));
         let stress = Stress {
             kinds: &kinds,
+            blamed: &now.known.faults,
             nodes,
             names: &self.survey.nodes,
             abilities: &abilities,
@@ -298,6 +314,7 @@ impl Swarm {
         let manner = turn.map_or_else(|| self.manner(deck, setup, &stress), |_| Manner::Crashes);
         self.tiny(deck, manner, &mut layers)?;
         self.workload(deck, (setup, version), (&abilities, manner), &mut layers)?;
+        self.leave_out_calls(deck, &mut layers)?;
         let crashes = match turn {
             Some(turn) => Some(self.crashes(deck, &turn, (number, &stress), &mut layers)?),
             None => self
@@ -405,6 +422,10 @@ impl Swarm {
         let turns: usize = sweep.values().map(Vec::len).product();
         let each = (longest.as_secs() / turns as u64).clamp(2, 5);
         self.put(layers, "run.time", format!("{each}s"))?;
+        // The cluster is named after its options, and must not bear the name of an unusual value that only some turns have.
+        for (name, values) in &sweep {
+            self.put(layers, &format!("target.{name}"), &values[0])?;
+        }
         self.put(layers, "schedule", json!({ SWEEP: sweep }))
     }
 
@@ -462,8 +483,9 @@ impl Swarm {
         all.retain(|(.., nodes)| turn.is_none_or(|it| !it.is_first) || Some(*nodes) == fewest);
         let named = all.iter().map(|(_, number, nodes)| {
             let size = match nodes {
-                1 => 4.0,
-                3 => 2.0,
+                // Crash states are quick on a single server, and so leave less for live faults to find there.
+                1 if turn.is_some() => 4.0,
+                1 | 3 => 2.0,
                 _ => 1.0,
             };
             let weight = self.setups[*number].weight.unwrap_or(1.0) * size;
@@ -719,6 +741,26 @@ mod tests {
         let small = Vec::from_iter(plans.iter().filter(|plan| has(plan, "max_wal_size")));
         assert!(!small.is_empty());
         assert!(small.iter().all(|plan| has(plan, "wal_segment_size")));
+    }
+
+    #[cfg(feature = "etcd")]
+    #[test]
+    fn the_fault_of_a_known_bug_comes_less_often_but_still_comes() {
+        let (swarm, none) = (swarm("etcd", &[]), BTreeSet::new());
+        let [usual, fewer] = [vec![], vec!["disk".to_owned()]].map(|faults| {
+            let known = Known {
+                faults: faults.into_iter().collect(),
+                ..Known::default()
+            };
+            let now = Situation {
+                known: &known,
+                ..situation(&none, false)
+            };
+            let mut deck = Deck::new(Seed(7), Drawn::new());
+            let plans = (0..80).map(|_| swarm.attempt(&mut deck, &now, None).unwrap());
+            plans.filter(|plan| plan.what.contains("disk")).count()
+        });
+        assert!(fewer > 0 && 5 * fewer < 4 * usual, "{fewer} of {usual}");
     }
 
     #[cfg(feature = "etcd")]
