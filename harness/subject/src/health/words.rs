@@ -27,6 +27,10 @@ static ABORT: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r#"Failing assertion: |Assertion failure: |\[FATAL\] |"msg":"(Invariant failure|Fatal assertion)""#;
     Regex::new(pattern).expect("the pattern is valid")
 });
+/// The source file of an assertion of InnoDB. Many of them say nothing else.
+static SOURCE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"Assertion failure(:| in file) [^\s:]+").expect("the pattern is valid")
+});
 /// Lines with which Go, the JVM, Python, PostgreSQL, MySQL and Redis report the use of a bad pointer.
 static BLUNDER: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"^panic: runtime error: invalid memory address|(got|crashed by|terminated by) signal:? 11\b|^(# +)?SIGSEGV\b|^Fatal Python error: Segmentation fault";
@@ -63,7 +67,11 @@ pub(super) enum Shortage {
 /// The errors of each [`Shortage`]: in the words of the C library, by their names, and by their numbers.
 static SHORTAGES: LazyLock<[Regex; 5]> = LazyLock::new(|| {
     let errors = [
-        (r"input/output error|i/o error|\beio\b", 5),
+        // The JVM does not say why a sync has failed.
+        (
+            r"input/output error|i/o error|\beio\b|SyncFailedException",
+            5,
+        ),
         (r"no space left|disk (is )?full|\benospc\b", 28),
         (r"read-only file ?system|\berofs\b", 30),
         (r"too many open files|\bemfile\b", 24),
@@ -207,11 +215,19 @@ impl LastWords {
         self.cause().filter(|cause| THROWN.is_match(cause))
     }
 
+    fn source(&self) -> Option<&str> {
+        let named = self.lines().find_map(|line| SOURCE.find(line))?;
+        named.as_str().rsplit(['/', ' ']).next()
+    }
+
     /// Returns whether two processes ended for the same reason, as far as their words tell.
     pub(super) fn is_like(&self, other: &Self) -> bool {
         match self.thrown().zip(other.thrown()) {
             Some((one, other)) => shape(one) == shape(other),
-            None => shape(&self.quoted.concat()) == shape(&other.quoted.concat()),
+            None => {
+                self.source() == other.source()
+                    && shape(&self.quoted.concat()) == shape(&other.quoted.concat())
+            }
         }
     }
 
@@ -298,6 +314,23 @@ mod tests {
         assert!(said.sentence().contains("a gap"));
         let thrown = |text| LastWords::of(&[format!("java.lang.IllegalStateException: {text}")]);
         assert!(said.is_like(&thrown("a gap")) && !said.is_like(&thrown("no snapshot")));
+    }
+
+    #[test]
+    fn assertions_of_innodb_in_different_files_are_not_alike() {
+        for form in [
+            " in file ./storage/innobase/FILE line 7",
+            ": FILE:7 thread 1",
+        ] {
+            let said = |file| {
+                let place = form.replace("FILE", file);
+                LastWords::of(&[format!(
+                    "InnoDB: Assertion failure{place}\nmysqld got signal 6 ;"
+                )])
+            };
+            assert!(said("log0recv.cc").is_like(&said("log0recv.cc")));
+            assert!(!said("log0recv.cc").is_like(&said("os0file.cc")));
+        }
     }
 
     #[test]

@@ -92,6 +92,17 @@ fn an_error_that_was_handled_does_not_excuse_a_later_exit() {
 }
 
 #[test]
+fn a_jvm_may_stop_at_a_failed_sync_but_not_for_another_reason() {
+    let failed = "java.io.SyncFailedException: sync failed";
+    let other = "java.io.IOException: the current epoch is older than the last zxid";
+    let ends = |kind, second, lines: &[_]| under(kind, Lasts::Fault, dated(second, "1", lines));
+    assert_eq!(ends("disk", 17, &[(17, failed)]), ["!excused"]);
+    assert_eq!(ends("disk", 17, &[(17, other)]), ["crashed"]);
+    assert_eq!(ends("disk", 30, &[(11, failed), (30, other)]), ["crashed"]);
+    assert_eq!(ends("descriptors", 17, &[(17, failed)]), ["crashed"]);
+}
+
+#[test]
 fn the_words_of_an_exit_by_design_must_be_recent() {
     let excuse = Excuse::new(Excused::Exit, "it prefers a crash").after(&["disk"]);
     let ends = |lines: &[_]| {
