@@ -31,7 +31,7 @@ use super::{
     outage::Lost,
     real::Real,
     rules::{Op, Rules},
-    state::{State, Terms},
+    state::{Stale, State, Terms},
     traps::Traps,
 };
 
@@ -201,11 +201,11 @@ impl Daemon {
 }
 
 /// Does what a kernel does in the background, for as long as the state lives: writes old data back, and drops stale pages.
-fn tend(state: &Weak<State>, stale: &Receiver<INodeNo>, kernel: &Notifier) {
+fn tend(state: &Weak<State>, stale: &Receiver<Stale>, kernel: &Notifier) {
     loop {
         // After an error, the next sweep tries again. A file that the kernel has forgotten has no pages.
         let _ = match stale.recv_timeout(SWEEP) {
-            Ok(file) => kernel.inval_inode(file, 0, 0),
+            Ok((file, at, len)) => kernel.inval_inode(file, at, len),
             Err(RecvTimeoutError::Timeout) => state.upgrade().map_or(Ok(()), |state| state.age()),
             Err(RecvTimeoutError::Disconnected) => return,
         };

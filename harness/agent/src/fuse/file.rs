@@ -141,6 +141,24 @@ impl Content {
             .read(at, len, |at, out| read_at(&self.disk, at, out))
     }
 
+    /// Widens a write to its whole pages if writes were given up. The kernel writes whole pages, so it saves those bytes after all.
+    pub(super) fn with_its_pages(&self, change: Change) -> io::Result<Change> {
+        match change {
+            Change::Write { at, data } if self.image.has_forgotten() && !data.is_empty() => {
+                let (start, end) = (at / PAGE * PAGE, at + data.len() as u64);
+                let mut pages = self.read(start, (end.next_multiple_of(PAGE) - start) as usize)?;
+                let own = (at - start) as usize..(end - start) as usize;
+                pages.resize(pages.len().max(own.end), 0);
+                pages[own].copy_from_slice(&data);
+                Ok(Change::Write {
+                    at: start,
+                    data: pages.into(),
+                })
+            }
+            other => Ok(other),
+        }
+    }
+
     /// Changes the file in memory only.
     pub(super) fn change(&mut self, pending: Pending) {
         self.held.set(self.held.own + pending.change.bytes());

@@ -512,7 +512,14 @@ impl Filesystem for Fuse {
         });
         match written {
             Ok(()) => reply.written(data.len() as u32),
-            Err(e) => reply.error(e.into()),
+            Err(e) => {
+                // The kernel has already copied the data into its cache, where a real filesystem would not have it.
+                if !how.contains(WriteFlags::FUSE_WRITE_CACHE) {
+                    self.state
+                        .drop_pages((ino, offset as i64, data.len() as i64));
+                }
+                reply.error(e.into());
+            }
         }
     }
 

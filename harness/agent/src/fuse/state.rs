@@ -44,6 +44,9 @@ pub(super) struct Terms {
     pub(super) is_real: bool,
 }
 
+/// A file, an offset and a length, at which the kernel's cache is wrong. The length 0 stands for all that follows.
+pub(super) type Stale = (INodeNo, i64, i64);
+
 /// The state of the filesystem.
 pub(super) struct State {
     pub(super) nodes: Nodes,
@@ -54,8 +57,8 @@ pub(super) struct State {
     terms: Terms,
     /// The files with changes of their size or direct writes, which the sync of another file can make durable.
     waiting: Mutex<BTreeMap<u64, Arc<Node>>>,
-    /// Gets the files whose pages the kernel should drop. A request cannot ask the kernel for that without waiting for itself.
-    stale: Sender<INodeNo>,
+    /// Gets the pages that the kernel should drop. A request cannot ask the kernel for that without waiting for itself.
+    stale: Sender<Stale>,
     /// The number of bytes that the disk does not have yet.
     held: Arc<AtomicU64>,
     /// Whether changes are written to the disk immediately, because the filesystem is about to be unmounted.
@@ -120,7 +123,7 @@ impl State {
         top: OwnedFd,
         terms: Terms,
         (rules, traps): (Arc<Rules>, Arc<Traps>),
-        stale: Sender<INodeNo>,
+        stale: Sender<Stale>,
         recorder: Option<Arc<Recorder>>,
     ) -> io::Result<Self> {
         Ok(Self {
@@ -212,6 +215,11 @@ impl State {
                 (_, Some(bytes)) if direct => past.flushed(bytes),
                 _ => {}
             }
+            let change = if direct {
+                change
+            } else {
+                content.with_its_pages(change)?
+            };
             content.change(Pending {
                 change,
                 at: Instant::now(),
@@ -352,10 +360,15 @@ impl State {
         }
         open.awaited.clear();
         if open.evicts && open.evict().is_ok() {
-            // Nobody listens if the filesystem is ending.
-            let _ = self.stale.send(INodeNo(node.id));
+            self.drop_pages((INodeNo(node.id), 0, 0));
         }
         content.take_if(|open| open.is_clean());
+    }
+
+    /// Makes the kernel drop pages from its cache soon.
+    pub(super) fn drop_pages(&self, pages: Stale) {
+        // Nobody listens if the filesystem is ending.
+        let _ = self.stale.send(pages);
     }
 
     /// Runs `work` on the content of a file, and opens the file first if necessary.

@@ -139,6 +139,42 @@ fn after_a_failed_sync_data_stays_visible_but_reaches_the_disk_only_with_keep() 
 
 #[test]
 #[ignore = "needs root and /dev/fuse"]
+fn a_later_write_saves_what_a_failed_sync_gave_up_in_its_page_and_no_more() {
+    let space = Space::mounted(&[]);
+    space.write("f", &"o".repeat(8192), true);
+    let file = OpenOptions::new()
+        .write(true)
+        .open(space.path("f"))
+        .unwrap();
+    let rule = "--name f1 --on sync --error eio --failed-sync forget";
+    space.fuse("fail", &Vec::from_iter(rule.split(' ')));
+    file.write_all_at(b"ab", 4095).unwrap();
+    file.sync_all().unwrap_err();
+    space.fuse("clear", &["--name", "f1"]);
+    file.write_all_at(b"c", 4097).unwrap();
+    file.sync_all().unwrap();
+    space.lose(&[]);
+    assert_eq!(&space.read("f")[4094..4099], "oobco");
+}
+
+#[test]
+#[ignore = "needs root and /dev/fuse"]
+fn the_data_of_a_failed_write_does_not_stay_visible() {
+    let space = Space::mounted(&[]);
+    let old = "o".repeat(8192);
+    space.write("f", &old, true);
+    assert_eq!(space.read("f"), old);
+    let file = OpenOptions::new()
+        .write(true)
+        .open(space.path("f"))
+        .unwrap();
+    space.fuse("fail", &["--name", "f1", "--on", "write", "--error", "eio"]);
+    file.write_all_at(b"new", 4095).unwrap_err();
+    eventually("the file shows its old data", || space.read("f") == old);
+}
+
+#[test]
+#[ignore = "needs root and /dev/fuse"]
 fn faults_select_by_call_path_and_probability_and_are_cleared_separately() {
     let space = Space::mounted(&[]);
     space.write("data.db", "12345", true);
