@@ -7,8 +7,10 @@
 //! - This file checks that revisions follow real time.
 //!
 //! The checker is **sound**. It is **incomplete** in three ways. A missing key is excused if a delete of unknown outcome, or the end of its
-//! lease, may have removed it at a revision that no known call has. A lease of less than a minute may end at any time. A watch need not
-//! show the changes after its last one. The check takes O(n k log n) time for n calls on k keys.
+//! lease, may have removed it at a revision that no known call has. That lease may be one of a put of unknown outcome. A lease of less than
+//! a minute may end at any time. A watch need not show the changes after its last one.
+//!
+//! The check takes O(n k log n) time for n calls on k keys.
 
 mod refusals;
 mod states;
@@ -164,5 +166,35 @@ impl Checker<Mvcc> for RevisionOrder {
                 Vec::new(),
             )),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the codes for a put at revision 2, a put of unknown outcome, and a read that lacks the key.
+    fn codes(seconds: i64, unknown: &str, revoked: bool, read_at: i64) -> Vec<String> {
+        let revoke = r#"|revoke {"lease":9} -> {"revision":1}|"#.repeat(revoked.into());
+        let drawing = format!(
+            r#"p0: |grant {{"lease":9,"seconds":{seconds}}} -> {{"revision":1}}| {revoke} |put {{"key":7,"value":1}} -> {{"revision":2,"found":[[]]}}| |range {{"from":7,"to":7}} -> {{"revision":{read_at},"found":[[]]}}|
+p1: |put {{"value":2,{unknown}}} info|"#
+        );
+        let history = history::dsl::parse(&drawing).expect("a drawing");
+        match RevisionOrder.check(&history, Budget::default()) {
+            Verdict::Fail(found) => Vec::from_iter(found.iter().map(|it| it.code.to_string())),
+            _ => Vec::new(),
+        }
+    }
+
+    #[test]
+    fn a_put_of_unknown_outcome_explains_a_missing_key_only_if_its_lease_can_have_ended_since() {
+        let leased = r#""key":7,"lease":9"#;
+        assert!(codes(2, leased, false, 4).is_empty());
+        assert_eq!(codes(2, leased, false, 3), ["lost-write"]);
+        assert_eq!(codes(2, leased, true, 4), ["lost-write"]);
+        assert_eq!(codes(3600, leased, false, 4), ["lost-write"]);
+        assert_eq!(codes(2, r#""key":7"#, false, 4), ["lost-write"]);
+        assert_eq!(codes(2, r#""key":8,"lease":9"#, false, 4), ["lost-write"]);
     }
 }

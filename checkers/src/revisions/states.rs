@@ -133,8 +133,10 @@ fn state(
                             } if *own == key => *lease,
                             _ => None,
                         });
-                if !(timeline.has_room(change.seen_until, revision)
-                    && timeline.may_vanish(case, (key, lease), at))
+                let seen = change.seen_until;
+                if !(timeline.has_room(seen, revision)
+                    && timeline.may_vanish(case, (key, lease), at)
+                    || timeline.may_be_leased_away(case, key, (seen, revision), at))
                 {
                     case.tell(("lost-write", "a change is missing"), &[change.by, at], || {
                         format!("Key {key} was put at revision {last}, and nothing can have deleted it by revision {revision}, whose state lacks it.")

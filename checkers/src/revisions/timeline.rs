@@ -52,6 +52,8 @@ pub(super) struct Timeline {
     placed: BTreeMap<usize, i64>,
     /// For each key, the first delete of unknown outcome and unknown revision.
     adrift: BTreeMap<i64, usize>,
+    /// For each key, the puts with a lease whose outcome and revision are unknown, each with its lease.
+    leased: BTreeMap<i64, Vec<(usize, i64)>>,
 }
 
 /// Returns the steps that an accepted call has made, each with the entries that it found.
@@ -126,6 +128,13 @@ impl Timeline {
                             .range(from..=to.max(from))
                             .map(|(key, _)| (*key, at)),
                     );
+                } else if let MvccCall::Put {
+                    key,
+                    lease: Some(lease),
+                    ..
+                } = *step
+                {
+                    all.leased.entry(key).or_default().push((at, lease));
                 }
             }
             let before = all.before(at, span);
@@ -331,8 +340,36 @@ impl Timeline {
 
     /// Returns whether there is a revision without a known call after `after`, up to `until`.
     pub(super) fn has_room(&self, after: i64, until: i64) -> bool {
+        self.room(after, until) > 0
+    }
+
+    fn room(&self, after: i64, until: i64) -> i64 {
         let up_to = |revision| self.owned.partition_point(|owned| *owned <= revision) as i64;
-        after < until && up_to(until) - up_to(after) < until.saturating_sub(after)
+        until.saturating_sub(after).max(0) - (up_to(until) - up_to(after)).max(0)
+    }
+
+    /// Returns whether an unseen put may have given a key a lease, which then ended before the call `at` did. That takes two revisions
+    /// after `after`, up to `until`.
+    pub(super) fn may_be_leased_away(
+        &self,
+        case: &Case<'_>,
+        key: i64,
+        (after, until): (i64, i64),
+        at: usize,
+    ) -> bool {
+        let spans = case.spans();
+        let is_early =
+            |revoke: &usize| accepted(&spans[*revoke]).is_some_and(|it| it.revision <= after);
+        let may_delete = |&(put, lease): &(usize, i64)| {
+            may_precede(&spans[put], &spans[at])
+                && self.may_end(case, lease, at)
+                && !self.leases[&lease].revokes.iter().any(is_early)
+        };
+        self.room(after, until) >= 2
+            && self
+                .leased
+                .get(&key)
+                .is_some_and(|puts| puts.iter().any(may_delete))
     }
 
     /// Returns whether something without a known revision may have deleted a key that has this lease, before the call `at` ended.
