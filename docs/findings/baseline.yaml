@@ -61,3 +61,13 @@ findings:
   title: a sequence hands out a committed value again after a failover
   issue: a patch was proposed; see docs/findings/postgres-sequence-repeats
   since: 2026-12-27
+- fingerprint: 60ad10e3c2a9
+  case: etcd
+  title: a member that is killed in its first start never serves, because its log names no members
+  issue: known, as issue 12578; see docs/findings/etcd-first-start-no-members
+  since: 2026-12-29
+- fingerprint: 7e97f1bd7c53
+  case: etcd
+  title: a member that is killed in its first start never serves, because its log names no members
+  issue: known, as issue 12578; see docs/findings/etcd-first-start-no-members
+  since: 2026-12-29
