@@ -71,3 +71,28 @@ findings:
   title: a member that is killed in its first start never serves, because its log names no members
   issue: known, as issue 12578; see docs/findings/etcd-first-start-no-members
   since: 2026-12-29
+- fingerprint: 16f563198a3b
+  case: zookeeper
+  title: a server does not start after a crash and a power failure, because its log has a gap
+  issue: no report found; see docs/findings/zookeeper-gap-in-log
+  since: 2026-12-29
+- fingerprint: 99518983913a
+  case: zookeeper
+  title: a server does not start after a crash and a power failure, because its log has a gap
+  issue: no report found; see docs/findings/zookeeper-gap-in-log
+  since: 2026-12-29
+- fingerprint: cc4ee070b0bb
+  case: zookeeper
+  title: a new server does not start after a power failure, because its first snapshot is empty
+  issue: probably ZOOKEEPER-3220; see docs/findings/zookeeper-empty-first-snapshot
+  since: 2026-12-29
+- fingerprint: ea80c9999345
+  case: mysql
+  title: a page that a power failure has torn is beyond repair, because the doublewrite files are not synced
+  issue: no report found; see docs/findings/mysql-doublewrite-unsynced
+  since: 2026-12-29
+- fingerprint: 460c0631e28e
+  case: mysql
+  title: a page that a power failure has torn is beyond repair, because the doublewrite files are not synced
+  issue: no report found; see docs/findings/mysql-doublewrite-unsynced
+  since: 2026-12-29

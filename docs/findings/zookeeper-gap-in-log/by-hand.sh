@@ -1,6 +1,6 @@
 #!/bin/sh
 # Repeats the bug with ZooKeeper's own client and strace, on ext4. Run it as root, in an empty folder. The argument is the folder of
-# the jars:
+# the jars. With a second argument, `empty`, the server dies at the first sync of a new log:
 #
 #   unshare --net --mount --pid --fork --kill-child --mount-proc sh by-hand.sh /opt/zookeeper/lib
 #
@@ -22,6 +22,12 @@ printf '%s\n' admin.enableServer=false "dataDir=$PWD/disk" clientPort=2181 >zoo.
 
 start first
 client create /a
+if [ "${2:-}" = empty ]; then
+  kill "$server"
+  wait "$server" || true
+  start again
+  until grep -qs 'Using checkIntervalMs' again.log; do kill -0 "$server" && sleep 0.2; done
+fi
 sync -f disk # The server is no longer new.
 
 # The process dies after it has written a transaction to its log, and before it syncs it. That transaction opens a session.
@@ -43,4 +49,4 @@ mount -o loop copy.img disk
 wc -c disk/version-2/*
 start third
 sleep 15
-grep -m 1 'out of order' third.log || client ls /
+grep -m 1 -A 2 -e 'out of order' -e '^java.io.EOFException' third.log || client ls /
