@@ -1,5 +1,6 @@
 //! The target for MySQL. It has its own servers, and shares the clients with the target for MariaDB.
 
+mod excuses;
 mod group;
 mod members;
 mod options;

@@ -8,7 +8,7 @@ use kit::{
 };
 
 use super::{
-    Options, Replication,
+    Options, Replication, excuses,
     software::SOFTWARE,
     system::{self, Mysql},
 };
@@ -95,6 +95,7 @@ impl kit::Product for Product {
             .saying("Member version is incompatible with the group");
         // An attempt to join a group fails only after a minute, and the group may have to be created again after that.
         kit::Failings::recovering_in(if is_group { 180 } else { 60 })
+            .excusing(excuses::of_the_disk())
             .excusing(is_group.then_some(older))
             .suspecting(system::leads())
     }
