@@ -96,3 +96,78 @@ findings:
   title: a page that a power failure has torn is beyond repair, because the doublewrite files are not synced
   issue: no report found; see docs/findings/mysql-doublewrite-unsynced
   since: 2026-12-29
+- fingerprint: 8fba0b8ef61b
+  case: mariadb
+  title: a table is corrupt after a power failure, because the rename at the end of ALTER TABLE is not synced
+  issue: the cause is known, as MDEV-20677; see docs/findings/mariadb-alter-not-durable
+  since: 2026-12-30
+- fingerprint: 7258bf0e861d
+  case: mariadb
+  title: a table is corrupt after a power failure, because the rename at the end of ALTER TABLE is not synced
+  issue: the cause is known, as MDEV-20677; see docs/findings/mariadb-alter-not-durable
+  since: 2026-12-30
+- fingerprint: f4f28fa32e47
+  case: mariadb
+  title: a server does not start after a power failure, because the renames of OPTIMIZE TABLE are not synced
+  issue: the cause is known, as MDEV-20677; see docs/findings/mariadb-alter-not-durable
+  since: 2026-12-30
+- fingerprint: 469cbebda70a
+  case: redis
+  title: a crash leaves a transaction open in the append-only file, and later writes become part of it
+  issue: fixed in Valkey; see docs/findings/redis-open-transaction
+  since: 2026-12-30
+- fingerprint: 755a654e07b6
+  case: redis
+  title: a crash leaves a transaction open in the append-only file, and later writes become part of it
+  issue: fixed in Valkey; see docs/findings/redis-open-transaction
+  since: 2026-12-30
+- fingerprint: ceb02d6a6e21
+  case: redis
+  title: a crash leaves a transaction open in the append-only file, and later writes become part of it
+  issue: fixed in Valkey; see docs/findings/redis-open-transaction
+  since: 2026-12-30
+- fingerprint: 89564ffc7202
+  case: redis
+  title: a crash leaves a transaction open in the append-only file, and later writes become part of it
+  issue: fixed in Valkey; see docs/findings/redis-open-transaction
+  since: 2026-12-30
+- fingerprint: ab128460656a
+  case: redis
+  title: a crash leaves a transaction open in the append-only file, and later writes become part of it
+  issue: fixed in Valkey; see docs/findings/redis-open-transaction
+  since: 2026-12-30
+- fingerprint: b21338cf4d91
+  case: redis
+  title: a crash leaves a transaction open in the append-only file, and later writes become part of it
+  issue: fixed in Valkey; see docs/findings/redis-open-transaction
+  since: 2026-12-30
+- fingerprint: f8f489b28a97
+  case: redis
+  title: a power failure takes back what clients have read, because a restarted server does not sync its append-only file
+  issue: no report found; see docs/findings/redis-replay-unsynced
+  since: 2026-12-30
+- fingerprint: 79bdca6294ce
+  case: redis
+  title: a power failure takes back what clients have read, because a restarted server does not sync its append-only file
+  issue: no report found; see docs/findings/redis-replay-unsynced
+  since: 2026-12-30
+- fingerprint: edb27657687c
+  case: redis
+  title: a power failure takes back what clients have read, because a restarted server does not sync its append-only file
+  issue: no report found; see docs/findings/redis-replay-unsynced
+  since: 2026-12-30
+- fingerprint: e2023709cb38
+  case: redis
+  title: a power failure takes back what clients have read, because a restarted server does not sync its append-only file
+  issue: no report found; see docs/findings/redis-replay-unsynced
+  since: 2026-12-30
+- fingerprint: 01ed6e646e4f
+  case: redis
+  title: a power failure takes back what clients have read, because a restarted server does not sync its append-only file
+  issue: no report found; see docs/findings/redis-replay-unsynced
+  since: 2026-12-30
+- fingerprint: 729bea1f1442
+  case: redis
+  title: a member does not start after a power failure, because nodes.conf is torn
+  issue: no report found; see docs/findings/redis-cluster-empty-nodes-conf
+  since: 2026-12-30

@@ -1,0 +1,6 @@
+target: { adapter: redis, streams: true, version: 8.8.0 }
+cluster: { lab: 1 }
+workload: list-append
+faults: [kill]
+schedule: crashes
+run: { time: 40s, rate: 200/s, synced_start: true }
