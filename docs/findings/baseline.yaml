@@ -171,3 +171,23 @@ findings:
   title: a member does not start after a power failure, because nodes.conf is torn
   issue: no report found; see docs/findings/redis-cluster-empty-nodes-conf
   since: 2026-12-30
+- fingerprint: c156a1effa5a
+  case: nats
+  title: a stream's old leader catches up very slowly after a partition
+  issue: no report found; see docs/findings/nats-old-leader-catches-up-slowly
+  since: 2026-12-30
+- fingerprint: e5d970cfe1e2
+  case: nats
+  title: a stream's old leader catches up very slowly after a partition
+  issue: no report found; see docs/findings/nats-old-leader-catches-up-slowly
+  since: 2026-12-30
+- fingerprint: 30c577c513d6
+  case: nats
+  title: a power failure takes back what clients have read, because a restarted server does not sync its streams
+  issue: no report found; see docs/findings/nats-replay-unsynced
+  since: 2026-12-30
+- fingerprint: 876dc6316d90
+  case: nats
+  title: a power failure takes back what clients have read, because a restarted server does not sync its streams
+  issue: no report found; see docs/findings/nats-replay-unsynced
+  since: 2026-12-30
