@@ -71,13 +71,22 @@ pub(crate) fn whole(
     worst.map_or(Ok(()), |(_, node, why)| Err((node, why)))
 }
 
-/// Returns the case in which any server ends on purpose. MariaDB's source, `trx_purge_add_undo_to_history`, says that it prefers a crash
-/// to a commit with a page that it cannot read. That crash is a null pointer, which a failing disk does not excuse by itself.
-pub(crate) fn unreadable_page() -> Excuse {
-    let why = "InnoDB crashes on purpose if it cannot read a page that a commit needs";
-    Excuse::new(Excused::Exit, why)
-        .after(&["disk"])
-        .saying("Retry attempts for reading partial data failed")
+/// Returns the cases in which any server stops on purpose after a failed read.
+pub(crate) fn unreadable_page() -> [Excuse; 2] {
+    // MariaDB's source, `trx_purge_add_undo_to_history`, says that it prefers a crash to a commit with a page that it cannot read. That
+    // crash is a null pointer, which a failing disk does not excuse by itself.
+    let commit = "InnoDB crashes on purpose if it cannot read a page that a commit needs";
+    // The mark is only in memory, so a table that is still damaged after the restart is a finding.
+    let table =
+        "InnoDB may refuse a table until it is restarted if it could not read one of its pages";
+    [
+        Excuse::new(Excused::Exit, commit)
+            .after(&["disk"])
+            .saying("Retry attempts for reading partial data failed"),
+        Excuse::new(Excused::Outage, table)
+            .after(&["disk"])
+            .saying(r"a table is damaged: .*\[(1034|1877)\]"),
+    ]
 }
 
 /// Returns the cases in which a node of a cluster ends on purpose, or in which the cluster needs a backup.
@@ -121,6 +130,23 @@ mod tests {
             ("wsrep_cluster_size", size),
         ];
         Ok(Variables(status.map(|(n, v)| (n.into(), v.into())).into()))
+    }
+
+    #[test]
+    fn a_failed_read_may_close_a_table_but_not_lose_it() {
+        let [_, table] = unreadable_page();
+        let says = regex::Regex::new(&table.says.unwrap()).unwrap();
+        let excused = |error| says.is_match(&format!("a table is damaged: {error}"));
+        assert!(excused(
+            "Index for table 't' is corrupt; try to repair it [1034]"
+        ));
+        assert!(excused(
+            "Table `d`.`t` is corrupted. Please drop the table and recreate. [1877]"
+        ));
+        assert!(!excused("Table 'd.t1034' doesn't exist in engine [1932]"));
+        assert!(!excused(
+            "Table 't' is marked as crashed and should be repaired [1194]"
+        ));
     }
 
     #[test]

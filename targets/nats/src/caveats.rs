@@ -77,7 +77,7 @@ pub(crate) fn excuses() -> Vec<Excuse> {
 }
 
 /// The line of a server that has started without a stream because of an error of its disk. The next start restores the stream.
-const NOT_RESTORED: &str = "Error recreating stream .*: (input/output error|no space left on device|read-only file system|too many open files)";
+const NOT_RESTORED: &str = "Error recreating stream .*: (input/output error|no space left on device|read-only file system|too many open files|storage directory is not writable)";
 
 /// Returns the patterns of log lines with which a server says that its copy of a stream or of a Raft log is wrong.
 pub(crate) fn leads() -> Vec<String> {
@@ -99,6 +99,8 @@ mod tests {
         let says = regex::Regex::new(excuses()[0].says.as_deref().unwrap()).unwrap();
         let excused = |why| says.is_match(&format!("Error recreating stream \"s\": {why} (10077)"));
         assert!(excused("remove msgs/2.blk: input/output error"));
+        assert!(excused("storage directory is not writable"));
+        assert!(!excused("storage directory is not a directory"));
         assert!(!excused("corrupt state file"));
     }
 
