@@ -97,6 +97,8 @@ pub(super) fn shape(
 struct RoundTrip {
     before: Duration,
     added: Duration,
+    /// The part of `added` that the median round trip shows: see [`usual_delay`].
+    usual: Duration,
     jitter: Duration,
     /// The share of lost packets, from 0 to 1.
     lost: f64,
@@ -114,6 +116,7 @@ impl RoundTrip {
         Self {
             before,
             added: ways.iter().map(|e| e.delay).sum(),
+            usual: usual_delay(ways),
             jitter: ways.iter().map(|e| e.jitter).sum(),
             lost: either(|e| {
                 let noticed = if e.undetected { 0.0 } else { e.corrupt };
@@ -136,15 +139,16 @@ impl RoundTrip {
         let mut all = Vec::new();
         let micros = |d: Duration| d.as_micros() as i64;
         let wait = self.wait();
-        if !self.added.is_zero() {
+        if !self.usual.is_zero() {
             all.push(Measure {
                 what: "delay",
-                count: 9,
+                // If some packets skip the delay, the median of a few is a matter of chance.
+                count: if self.overtakes > 0.0 { 60 } else { 9 },
                 gap: Duration::from_millis(5),
                 size: 64,
                 wait,
-                during: (micros(self.before + self.added * 7 / 10), i64::MAX),
-                after: (0, micros(self.before + self.added * 2 / 5)),
+                during: (micros(self.before + self.usual * 7 / 10), i64::MAX),
+                after: (0, micros(self.before + self.usual * 2 / 5)),
             });
         }
         let shares = [
@@ -194,6 +198,28 @@ impl RoundTrip {
         }
         all
     }
+}
+
+/// Returns the longest delay that three of four round trips have at least. A packet that is chosen for `reorder` skips the delay
+/// of its direction, so a round trip may have both delays, one of them or none.
+fn usual_delay(ways: [&Effect; 2]) -> Duration {
+    let [there, back] = ways.map(|e| {
+        let skips = e.reorder / 100.0;
+        [(e.delay, 1.0 - skips), (Duration::ZERO, skips)]
+    });
+    let trips: Vec<(Duration, f64)> = there
+        .iter()
+        .flat_map(|(a, p)| back.iter().map(move |(b, q)| (*a + *b, p * q)))
+        .collect();
+    let share = |least: Duration| -> f64 {
+        let slower = trips.iter().filter(|(delay, _)| *delay >= least);
+        slower.map(|(_, share)| share).sum()
+    };
+    let delays = trips.iter().map(|(delay, _)| *delay);
+    delays
+        .filter(|delay| share(*delay) >= 0.75)
+        .max()
+        .unwrap_or_default()
 }
 
 /// One measurement on one link.
@@ -287,4 +313,34 @@ fn probe(
         link: Some((from.name.clone(), to.name.clone())),
         needs: shaper.needs([from, to]),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the least round-trip time, in milliseconds, that verifies these delays (in milliseconds) and shares of `reorder`.
+    fn least_verified(ways: [(u64, f64); 2]) -> Option<i64> {
+        let [there, back] = ways.map(|(delay, reorder)| Effect {
+            delay: Duration::from_millis(delay),
+            reorder,
+            ..Effect::default()
+        });
+        let measures = RoundTrip::new(Duration::ZERO, [&there, &back]).measures();
+        let delay = measures.iter().find(|measure| measure.what == "delay")?;
+        assert!(delay.after.1 < delay.during.0, "a healthy link must fail");
+        Some(delay.during.0 / 1000)
+    }
+
+    #[test]
+    fn the_expected_delay_allows_for_packets_that_skip_it() {
+        assert_eq!(least_verified([(20, 0.0), (20, 0.0)]), Some(28));
+        assert_eq!(least_verified([(20, 10.0), (20, 10.0)]), Some(28));
+        // Only 36 % of the round trips have both delays, but 84 % have one.
+        assert_eq!(least_verified([(20, 40.0), (20, 40.0)]), Some(14));
+        assert_eq!(least_verified([(100, 40.0), (20, 0.0)]), Some(14));
+        assert_eq!(least_verified([(100, 0.0), (20, 40.0)]), Some(70));
+        // The median shows no delay for certain. The share of answers out of order verifies the fault.
+        assert_eq!(least_verified([(20, 50.0), (0, 0.0)]), None);
+    }
 }
