@@ -191,3 +191,8 @@ findings:
   title: a power failure takes back what clients have read, because a restarted server does not sync its streams
   issue: no report found; see docs/findings/nats-replay-unsynced
   since: 2026-12-30
+- fingerprint: 5970c584d8d0
+  case: postgres
+  title: the server stays in recovery mode for good if its startup process fails after a crash
+  issue: known, fixed in the source; see docs/findings/postgres-stuck-in-recovery
+  since: 2026-12-30
