@@ -196,3 +196,8 @@ findings:
   title: the server stays in recovery mode for good if its startup process fails after a crash
   issue: known, fixed in the source; see docs/findings/postgres-stuck-in-recovery
   since: 2026-12-30
+- fingerprint: c0e908cc1af1
+  case: mongodb
+  title: does not start again if it is killed in its first start
+  issue: no report found; see docs/findings/mongodb-first-start-empty-turtle
+  since: 2026-12-30

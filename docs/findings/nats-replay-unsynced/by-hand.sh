@@ -1,6 +1,6 @@
 #!/bin/sh
 # Repeats the bug with NATS's own client and strace. Run it as root, in an empty folder, with nats-server and nats on the PATH. The
-# argument is the filesystem:
+# argument is the filesystem. With a second argument `error`, a sync fails and the process lives:
 #
 #   unshare --net --mount --pid --fork --kill-child --mount-proc sh by-hand.sh ext4
 #
@@ -23,14 +23,15 @@ nats stream add S --subjects s --defaults >/dev/null
 nats request s old >/dev/null 2>&1
 sync -f disk # The server is no longer new.
 
-# The process dies after it has written a message, and before it syncs it.
-strace -qq -o /dev/null -f -p $server -e trace=fsync -e inject=fsync:error=EIO:signal=KILL &
+# The process writes a message, and does not get to sync it.
+how=${2:-kill} signal=:signal=KILL
+[ "$how" = kill ] || signal=
+strace -qq -o /dev/null -f -p $server -e trace=fsync -e inject=fsync:error=EIO$signal &
+tracer=$!
 sleep 1
 nats request s new --timeout 1s >/dev/null 2>&1 || true
-wait
-
-start
-echo "after the kill: $(last)"
+if [ "$how" = kill ]; then wait && start; else kill $tracer; fi
+echo "after the $how: $(last)"
 sleep 2
 kill -9 $server
 wait
