@@ -201,3 +201,28 @@ findings:
   title: does not start again if it is killed in its first start
   issue: no report found; see docs/findings/mongodb-first-start-empty-turtle
   since: 2026-12-30
+- fingerprint: 39b243840bff
+  case: rabbitmq
+  title: a new quorum queue loses its messages and its leader in a power failure
+  issue: known in part; see docs/findings/rabbitmq-new-queue-forgotten
+  since: 2026-12-30
+- fingerprint: 24a035ed2b1b
+  case: rabbitmq
+  title: a node refuses all logins after its disk has failed for a moment
+  issue: a known limitation; see docs/findings/rabbitmq-full-disk
+  since: 2026-12-30
+- fingerprint: 41221e851d75
+  case: rabbitmq
+  title: a new node does not start after a power failure, because its file of feature flags is damaged
+  issue: known to other testers, and default ext4 and XFS survived; see docs/findings/rabbitmq-empty-feature-flags
+  since: 2026-12-30
+- fingerprint: 259f9d8ad070
+  case: rabbitmq
+  title: a node does not start after a crash and a power failure, because meta.dets is empty
+  issue: no report found; see docs/findings/rabbitmq-empty-dets
+  since: 2026-12-30
+- fingerprint: 94f2f51ff77d
+  case: rabbitmq
+  title: a node does not start after a crash and a power failure, because names.dets is empty
+  issue: no report found; see docs/findings/rabbitmq-empty-dets
+  since: 2026-12-30
