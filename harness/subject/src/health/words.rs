@@ -138,8 +138,7 @@ impl LastWords {
             }
             last = last.or((!lines.is_empty()).then(|| end(QUOTED)));
             tail.extend(end(TAIL));
-            let names_one = |line: &&&str| SHORTAGES.iter().any(|error| error.is_match(line));
-            shortage = shortage.or(lines.iter().rfind(names_one).map(|line| shortened(line)));
+            shortage = shortage.or_else(|| lines.iter().rev().find_map(|line| shortage_in(line)));
         }
         let quoted = death.or(last).unwrap_or_default();
         Self {
@@ -252,6 +251,13 @@ pub(super) fn is_blunder(line: &str) -> bool {
 /// Returns the part of a line that is kept.
 pub(super) fn shortened(line: &str) -> String {
     line.trim().chars().take(WIDTH).collect()
+}
+
+/// If a line names a shortage, returns as much of the line as is kept. Of a long line, that is the part that ends with the error.
+fn shortage_in(line: &str) -> Option<String> {
+    let end = SHORTAGES.iter().find_map(|error| error.find(line))?.end();
+    let start = line[..end].char_indices().nth_back(WIDTH - 1);
+    Some(shortened(&line[start.map_or(0, |(at, _)| at)..]))
 }
 
 /// Returns a line without its numbers, so that repeats of one message are equal.

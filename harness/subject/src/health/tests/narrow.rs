@@ -10,7 +10,8 @@ fn dated(second: u64, ending: &str, lines: &[(u64, &str)]) -> Entry {
     let log: String = lines.iter().map(|(_, line)| format!("{line}\n")).collect();
     let mut entry = exit("n1", second, Circumstance::Running, ending, &log);
     let when = |_, from_end: u64| {
-        let line = log[..log.len() - from_end as usize].matches('\n').count();
+        let before = log.bytes().take(log.len() - from_end as usize);
+        let line = before.filter(|byte| *byte == b'\n').count();
         Some(Written(at(lines[line].0), at(lines[line].0 + 1)))
     };
     if let Entry::Exit(ended) = &mut entry {
@@ -62,6 +63,17 @@ fn the_signal_counts_even_if_the_log_says_nothing() {
         }
     }
     assert_eq!(by("descriptors", Lasts::Fault, "135"), ["crashed"]);
+}
+
+#[test]
+fn an_error_at_the_end_of_a_long_line_counts_as_any_other() {
+    let long = format!("{} {EIO}, code 5", "é".repeat(700));
+    let ends = |error| {
+        let lines = [(error, long.as_str()), (26, ASSERTION)];
+        under("disk", Lasts::Fault, dated(26, "134", &lines))
+    };
+    assert_eq!(ends(26), ["!excused"]);
+    assert_eq!(ends(11), ["crashed"]);
 }
 
 #[test]
