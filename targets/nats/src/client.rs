@@ -8,6 +8,7 @@ use tokio::time::timeout;
 use crate::{
     connection::{Access, Link},
     errors::{Ended, GONE, Why},
+    jetstream::Store,
     log::Position,
     streams::{Layout, Stream},
 };
@@ -107,18 +108,17 @@ impl NatsClient {
         answer
     }
 
-    /// Writes a message to the stream, and returns the message's sequence number. If `after` is given, the write succeeds only
-    /// if the subject's last message has that sequence number.
+    /// Writes a message to the stream, and returns the message's sequence number.
     pub(crate) async fn publish(
         &mut self,
         subject: String,
-        after: Option<i64>,
+        store: Store,
         text: String,
     ) -> Result<i64, Ended> {
         let link = self.link().await;
         let link = link.map_err(|e| Ended::new(Why::Unsent, e.text))?;
         let sequence = link
-            .publish(subject, after, self.padding.pad(&text))
+            .publish(subject, store, self.padding.pad(&text))
             .await?;
         self.revision = Some(sequence);
         Ok(sequence)

@@ -34,6 +34,17 @@ impl Stored {
     }
 }
 
+/// The condition under which a stream stores a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Store {
+    /// Each time it arrives. One message can arrive twice: during a partition, a server sends it to the old leader and to the new one.
+    Always,
+    /// Unless the stream already has it. JetStream promises this only for a message with an id.
+    Once,
+    /// If the last message of the subject has this sequence number.
+    After(i64),
+}
+
 /// A message that the client must acknowledge. In JetStream, messages are delivered by a *consumer*, which is an object on the
 /// server that tracks deliveries and acknowledgements.
 pub(crate) struct Delivery {
@@ -54,18 +65,23 @@ impl Link {
         read(&answer.payload)
     }
 
-    /// Writes a message to the stream of a subject, and returns the message's sequence number. If `after` is given, the write
-    /// succeeds only if the last message of the subject has the sequence number `after`.
+    /// Writes a message to the stream of a subject, and returns the message's sequence number.
     pub(crate) async fn publish(
         &self,
         subject: String,
-        after: Option<i64>,
+        store: Store,
         text: String,
     ) -> Result<i64, Ended> {
         let mut message = saying(text);
-        if let Some(after) = after {
+        let header = match store {
+            Store::Always => None,
+            // The name of a new inbox is unique.
+            Store::Once => Some(("Nats-Msg-Id", self.inbox())),
+            Store::After(last) => Some(("Nats-Expected-Last-Subject-Sequence", last.to_string())),
+        };
+        if let Some((name, value)) = header {
             let mut headers = HeaderMap::new();
-            headers.insert("Nats-Expected-Last-Subject-Sequence", after.to_string());
+            headers.insert(name, value);
             message = message.headers(headers);
         }
         let answer = self.request(subject, message).await?;

@@ -9,6 +9,7 @@ use kit::{CORRUPT_VALUE, CallError, Key, Log, NO_CONNECTION};
 use crate::{
     NatsClient,
     errors::{Ended, NOT_CONNECTED},
+    jetstream::Store,
 };
 
 /// The maximum number of messages that one poll returns.
@@ -32,7 +33,9 @@ impl Log for NatsClient {
 
     async fn send(&mut self, log: &Key, message: i64) -> Result<Option<i64>, CallError> {
         let subject = self.stream.subject(log);
-        let sent = self.publish(subject, None, message.to_string()).await;
+        let sent = self
+            .publish(subject, Store::Once, message.to_string())
+            .await;
         sent.map(Some).map_err(Ended::of_change)
     }
 

@@ -12,7 +12,7 @@ use crate::{
     client::read,
     connection::Link,
     errors::{Ended, IN_FLIGHT},
-    jetstream::{Delivery, value},
+    jetstream::{Delivery, Store, value},
 };
 
 /// The time after which a message without an acknowledgement is given to another client.
@@ -29,7 +29,9 @@ impl Queue for NatsClient {
 
     async fn enqueue(&mut self, queue: &Key, message: i64) -> Result<(), CallError> {
         let subject = self.stream.subject(queue);
-        let sent = self.publish(subject, None, message.to_string()).await;
+        let sent = self
+            .publish(subject, Store::Always, message.to_string())
+            .await;
         sent.map(drop).map_err(Ended::of_change)
     }
 

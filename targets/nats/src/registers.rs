@@ -6,6 +6,7 @@ use kit::{CallError, Key, Registers};
 use crate::{
     NatsClient,
     errors::{Ended, WRONG_REVISION, Why::Code},
+    jetstream::Store,
 };
 
 impl Registers for NatsClient {
@@ -19,7 +20,9 @@ impl Registers for NatsClient {
 
     async fn write(&mut self, key: &Key, value: i64) -> Result<(), CallError> {
         let subject = self.stream.subject(key);
-        let put = self.publish(subject, None, value.to_string()).await;
+        let put = self
+            .publish(subject, Store::Always, value.to_string())
+            .await;
         put.map(drop).map_err(Ended::of_change)
     }
 
@@ -29,7 +32,10 @@ impl Registers for NatsClient {
             _ => return Ok(Some(false)),
         };
         let subject = self.stream.subject(key);
-        match self.publish(subject, Some(after), to.to_string()).await {
+        match self
+            .publish(subject, Store::After(after), to.to_string())
+            .await
+        {
             Ok(_) => Ok(Some(true)),
             Err(ended) if ended.why == Code(WRONG_REVISION) => Ok(Some(false)),
             Err(ended) => Err(ended.of_change()),

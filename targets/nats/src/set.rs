@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::{
     NatsClient,
     errors::{Ended, SET_CHANGED, STRANGE_ANSWER},
-    jetstream::value,
+    jetstream::{Store, value},
 };
 
 impl Set for NatsClient {
@@ -17,7 +17,9 @@ impl Set for NatsClient {
 
     async fn add(&mut self, set: &Key, element: i64) -> Result<(), CallError> {
         let subject = self.stream.subject(format_args!("{set}.{element}"));
-        let added = self.publish(subject, None, element.to_string()).await;
+        let added = self
+            .publish(subject, Store::Once, element.to_string())
+            .await;
         added.map(drop).map_err(Ended::of_change)
     }
 

@@ -2,7 +2,7 @@
 
 use kit::{CallError, Key, UniqueIds};
 
-use crate::{NatsClient, errors::Ended};
+use crate::{NatsClient, errors::Ended, jetstream::Store};
 
 impl UniqueIds for NatsClient {
     async fn create(&mut self) -> Result<(), CallError> {
@@ -11,7 +11,7 @@ impl UniqueIds for NatsClient {
 
     async fn generate(&mut self) -> Result<Key, CallError> {
         let subject = self.stream.subject("id");
-        let sequence = self.publish(subject, None, String::new()).await;
+        let sequence = self.publish(subject, Store::Always, String::new()).await;
         sequence.map(Key::Int).map_err(Ended::of_change)
     }
 }
