@@ -64,6 +64,29 @@ fn a_primary_with_standbys_passes_under_faults_and_standbys_are_behind() {
     root::assert_nothing_left(shell.path());
 }
 
+#[test]
+#[ignore = "needs root, sshd, FUSE and PostgreSQL"]
+fn a_power_failure_within_a_promotion_leaves_one_primary() {
+    let _alone = lab();
+    let shell = Shell::new();
+    let test = r#"
+target: { adapter: postgres }
+cluster: { lab: 3 }
+workload: list-append
+run: { time: 12s, rate: 50/s, synced_start: true }
+schedule:
+  script:
+    - { at: 1s, on: { file: "pg_wal/#.history", op: sync, within: 10s }, inject: { lose-unsynced: { at: [there] } }, for: 1s }
+    - { at: 3s, inject: move-leader, for: 1s }
+"#;
+    shell.write("schism.yaml", test);
+    let ended = shell.schism(&["run", "schism.yaml"]);
+    // The handover fails, so the run may have no verdict.
+    assert!(matches!(ended.code, Some(0 | 3)), "{}", ended.err);
+    ended.says("reached on");
+    root::assert_nothing_left(shell.path());
+}
+
 /// Returns a configuration that runs each of these faults once, one after the other.
 fn in_turn(target: &str, faults: &[String]) -> String {
     let step = |(n, fault)| format!("    - {{ at: {}s, inject: {fault}, for: 1s }}\n", 2 + 5 * n);

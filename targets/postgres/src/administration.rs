@@ -77,7 +77,8 @@ impl Administration for Postgres {
 
     /// Returns a command that makes a standby the primary, as PostgreSQL's documentation describes. The old primary is shut down
     /// cleanly, so it sends the rest of its log to the standbys before it exits. Then the standby `to` is promoted, and the old
-    /// primary restarts as a standby.
+    /// primary restarts as a standby. The old primary leads again only if the standby was never asked: one that fails during its
+    /// promotion may come back as a primary.
     fn move_leader(&self, from: &Node, to: &Node) -> Option<Command> {
         let names = |leader: &Node| {
             let names = [HOME.to_owned(), leader.address.clone()];
@@ -93,14 +94,23 @@ impl Administration for Postgres {
             "COPY (SELECT '{}') TO '{HOME}/leader'",
             to.address
         ))?;
-        let promote = ask("SELECT pg_promote(true, 20)")?;
+        let promote = ask("SELECT 'asked';\nSELECT pg_promote(true, 20)")?;
+        // Succeeds once there is a primary again. Only one party may promote, so this waits for the failover if there is one.
+        let settled = match self.options().failover {
+            true => quote(&self.ask(self.anywhere(), "SELECT").argv).ok()?,
+            false => ask("SELECT NOT pg_is_in_recovery() OR pg_promote(true, 2)")?,
+        };
         let terminate = quote(&self.terminate(from)?.argv).ok()?;
         let start = quote(&self.start(from).argv).ok()?;
         let (yield_to, stay) = (names(to)?, names(from)?);
         let script = format!(
-            "{know} && {terminate} && {yield_to} || exit 1\n{promote} || {{ {stay}; {start}; exit 1; }}\n{start}"
+            r#"{know} && {terminate} && {yield_to} || exit 1
+if asked=$({promote}); then {start}; exit; fi
+if [ -z "$asked" ]; then {stay}; else for _ in $(seq 20); do {settled} && break; sleep 1; done; fi
+{start}
+exit 1"#
         );
-        let deadline = std::time::Duration::from_secs(60);
+        let deadline = std::time::Duration::from_secs(150);
         Some(Command::script(&script, [""; 0]).root().deadline(deadline))
     }
 
