@@ -248,11 +248,7 @@ impl Layers {
                     "--set {said}: expected NAME=VALUE, such as target.mode=quorum"
                 ))
             })?;
-            self.set(
-                path.trim(),
-                typed(path.trim(), value),
-                Origin::Flag("--set"),
-            )?;
+            self.set_by_flag(path.trim(), typed(path.trim(), value))?;
         }
         // These flags are settings of the workload. They come last, because `--set` may choose another workload.
         let WorkloadName(workload) = self.config()?.workload;
@@ -269,32 +265,6 @@ impl Layers {
             self.set(&path, value, Origin::Flag(flag))?;
         }
         Ok(())
-    }
-
-    /// Changes the chosen partition so that it also cuts off schism's own clients.
-    fn cut_clients(&mut self) -> Result<(), Failure> {
-        let flag = Origin::Flag("--cut-clients");
-        let faults = self.tree.get("faults").cloned().unwrap_or_default();
-        let mut map = match faults {
-            Value::Mapping(map) => map,
-            Value::Sequence(words) => words.into_iter().map(|w| (w, Value::Null)).collect(),
-            Value::String(words) => words
-                .split(',')
-                .map(|w| (Value::from(w.trim()), Value::Null))
-                .collect(),
-            _ => Mapping::new(),
-        };
-        let partition = |key: &Value| key.as_str().is_some_and(|k| k.starts_with("partition"));
-        let Some((_, body)) = map.iter_mut().find(|(key, _)| partition(key)) else {
-            return Err(Failure::usage(format!(
-                "{flag}: the faults include no partition"
-            )));
-        };
-        if !body.is_mapping() {
-            *body = Value::Mapping(Mapping::new());
-        }
-        body["clients"] = Value::Bool(true);
-        self.set("faults", Value::Mapping(map), flag)
     }
 
     /// Sets a single value.

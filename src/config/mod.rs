@@ -10,6 +10,7 @@ mod attach;
 mod cases;
 mod changed;
 mod complaint;
+mod fault_options;
 mod keyed;
 mod layers;
 mod listed;

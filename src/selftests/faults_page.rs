@@ -23,6 +23,7 @@ faults:
 ```
 
 On the command line, `--faults partition@ring,kill@leader` sets `at`, and `--set faults.partition.how=reject` sets any option.
+If the fault is among those that you chose by name, the others stay. If not, the run has only the faults that `--set` names.
 Every fault has these two options:
 
 | option | value | meaning |
