@@ -69,14 +69,15 @@ fn a_primary_with_standbys_passes_under_faults_and_standbys_are_behind() {
 fn a_power_failure_within_a_promotion_leaves_one_primary() {
     let _alone = lab();
     let shell = Shell::new();
+    // The old primary may take 20 s to shut down, and the promotion comes after that.
     let test = r#"
 target: { adapter: postgres }
 cluster: { lab: 3 }
 workload: list-append
-run: { time: 12s, rate: 50/s, synced_start: true }
+run: { time: 30s, rate: 50/s, synced_start: true }
 schedule:
   script:
-    - { at: 1s, on: { file: "pg_wal/#.history", op: sync, within: 10s }, inject: { lose-unsynced: { at: [there] } }, for: 1s }
+    - { at: 1s, on: { file: "pg_wal/#.history", op: sync }, inject: { lose-unsynced: { at: [there] } }, for: 1s }
     - { at: 3s, inject: move-leader, for: 1s }
 "#;
     shell.write("schism.yaml", test);
