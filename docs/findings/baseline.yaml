@@ -131,6 +131,11 @@ findings:
   title: a crash leaves a transaction open in the append-only file, and later writes become part of it
   issue: fixed in Valkey; see docs/findings/redis-open-transaction
   since: 2026-12-30
+- fingerprint: f5ebfa9edd67
+  case: redis
+  title: a crash leaves a transaction open in the append-only file, and later writes become part of it
+  issue: fixed in Valkey; see docs/findings/redis-open-transaction
+  since: 2026-12-30
 - fingerprint: ab128460656a
   case: redis
   title: a crash leaves a transaction open in the append-only file, and later writes become part of it
