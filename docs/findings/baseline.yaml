@@ -231,3 +231,8 @@ findings:
   title: a node does not start after a crash and a power failure, because names.dets is empty
   issue: no report found; see docs/findings/rabbitmq-empty-dets
   since: 2026-12-30
+- fingerprint: ddff439652f0
+  case: kafka
+  title: recovery deletes a segment after a write to its mapped index has failed
+  issue: no report found; see docs/findings/kafka-index-fault-deletes-segment
+  since: 2026-12-30
