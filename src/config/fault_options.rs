@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use nemesis::Faults;
 use serde_yaml::{Mapping, Value};
 use subject::exit::Failure;
 
@@ -17,7 +18,8 @@ fn by_name(chosen: Option<&Value>) -> Mapping {
         Some(Value::Sequence(words)) => words.iter().map(|it| (it.clone(), Value::Null)).collect(),
         Some(Value::String(words)) => words
             .split(',')
-            .map(|word| (Value::from(word.trim()), Value::Null))
+            .flat_map(Faults::words)
+            .map(|word| (word.into(), Value::Null))
             .collect(),
         _ => Mapping::new(),
     }
@@ -113,6 +115,12 @@ mod tests {
             RunArgs::default(),
             &["faults.kill.for=2s"],
             "faults: { kill: { every: 9s, for: 2s }, pause: }",
+        );
+        leaves(
+            "{}",
+            faults("kill@n1+n2+pause"),
+            &["faults.pause.every=9s"],
+            "faults: { kill@n1+n2: , pause: { every: 9s } }",
         );
         let cut = RunArgs {
             cut_clients: true,
