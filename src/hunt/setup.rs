@@ -42,8 +42,6 @@ pub(super) struct Setup {
     pub(super) workloads: Vec<String>,
     /// How often the setup is drawn, compared with the others. The default is 1.
     pub(super) weight: Option<f64>,
-    /// Whether the system takes writes whenever a majority of its nodes runs and is connected.
-    pub(super) majority: bool,
     /// The only kinds of fault, if not empty.
     only: Vec<Kind>,
     /// Kinds of fault besides the usual ones.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use nemesis::{Kind, story::KINDS};
+use nemesis::Kind;
 use serde_json::{Map, Value, json};
 
 use super::deck::Deck;
@@ -34,20 +34,17 @@ pub(super) enum Manner {
     Routine,
     /// There are no faults, but many clients contend for few keys.
     Contention,
-    /// There is no steady load. A few calls and faults come one after the other, and all nodes are read after each.
-    Story,
     /// A short run is recorded, and the servers start on every state that a crash could have left of it.
     Crashes,
 }
 
 impl Manner {
-    pub(super) const ALL: [Self; 7] = [
+    pub(super) const ALL: [Self; 6] = [
         Self::Search,
         Self::Behind,
         Self::Blind,
         Self::Routine,
         Self::Contention,
-        Self::Story,
         Self::Crashes,
     ];
 
@@ -161,16 +158,6 @@ impl Stress<'_> {
         }
         steps.push(rest);
         json!({ "repeat": true, "sequence": steps })
-    }
-
-    /// Draws the kinds of fault of a story.
-    pub(super) fn story(&self, deck: &mut Deck) -> Vec<&'static str> {
-        let (ends, others): (Vec<_>, Vec<_>) = (KINDS.into_iter())
-            .filter(|kind| self.has(*kind))
-            .partition(|kind| matches!(kind, Kind::Kill | Kind::Terminate));
-        let mut kinds = deck.some(&ends);
-        kinds.extend(others.into_iter().filter(|_| deck.chance(0.6)));
-        kinds.into_iter().map(Kind::word).collect()
     }
 
     /// Draws some of the kinds of fault, with their aim and their density.

@@ -46,10 +46,9 @@ fn weight(workload: &str, manner: Manner) -> f64 {
             ListAppend::NAME | Sets::NAME | Queues::NAME | Logs::NAME | Revisions::NAME,
             Manner::Crashes,
         ) => 8.0,
-        (ListAppend::NAME | Sets::NAME | Revisions::NAME, Manner::Story) => 8.0,
         // Each crash state would have to wait for the messages that were held.
         (Consumers::NAME, Manner::Crashes) => 0.01,
-        (_, Manner::Crashes | Manner::Story) => 1.0,
+        (_, Manner::Crashes) => 1.0,
         // These follow the state of a node while it is replaced by a snapshot.
         (Watches::NAME | Logs::NAME | Queues::NAME, Manner::Behind) => 6.0,
         (
@@ -67,12 +66,6 @@ fn weight(workload: &str, manner: Manner) -> f64 {
     }
 }
 
-/// Returns whether a story can read all data of a workload.
-pub(super) fn can_be_read(workload: &str) -> bool {
-    let workload = subject::named(workload).ok().and_then(|it| it.workload);
-    workload.is_some_and(|it| it.driven.can_be_read())
-}
-
 impl Swarm {
     /// Draws the workload. `version` is that of the server, if it is known.
     pub(super) fn workload(
@@ -87,7 +80,6 @@ impl Swarm {
             true => allows(setup, name) && setup.is_ready_for(name, version),
             false => name == self.config.workload.0,
         });
-        served.retain(|name| manner != Manner::Story || can_be_read(name));
         let weighted = served.iter().map(|it| (name(it), weight(it, manner)));
         let at = deck.share(&manner.workloads(), weighted);
         let workload = at.map(|at| &served[at]).ok_or_else(|| {

@@ -15,14 +15,13 @@ use serde_json::json;
 use subject::exit::Failure;
 
 pub(super) use self::crashes::Turn;
-use self::load::can_be_read;
 use super::{
     deck::{Deck, name},
     setup::Setup,
     stress::{Manner, Stress},
 };
 use crate::{
-    config::{Config, LabChoice, Layers, NodeSource, Origin, STORY, SWEEP},
+    config::{Config, LabChoice, Layers, NodeSource, Origin, SWEEP},
     execute::survey::{Abilities, Survey},
     registry,
     registry::{RegisteredTarget, TargetKind},
@@ -121,7 +120,6 @@ impl Plan {
             Manner::Blind => "blind",
             Manner::Routine => "in turn",
             Manner::Contention => "no faults",
-            Manner::Story => "story",
             Manner::Crashes => "crash states",
         }
     }
@@ -346,14 +344,6 @@ impl Swarm {
         let (nodes, workload) = (stress.nodes, layers.config()?.workload.0);
         let is_known = now.known.is_any || now.known.workloads.contains(workload);
         self.put(layers, "run.fail_fast", !is_known)?;
-        if manner == Manner::Story {
-            let walk = json!({ "majority": setup.majority, "memory": self.memory });
-            self.put(layers, "faults", stress.story(deck))?;
-            self.put(layers, "schedule", json!({ STORY: walk }))?;
-            self.put(layers, "run.reads", 0.1)?;
-            let time = Duration::from_secs(if nodes == 1 { 15 } else { 60 }).min(now.longest);
-            return self.put(layers, "run.time", format!("{}s", time.as_secs().max(2)));
-        }
         let faults = match manner {
             Manner::Contention | Manner::Routine => json!("none"),
             _ => stress.faults(deck, manner),
@@ -398,7 +388,7 @@ impl Swarm {
             }
             Manner::Routine => self.put(layers, "schedule", stress.routine(deck))?,
             Manner::Contention => self.sweep(setup, (nodes, now.longest), layers)?,
-            Manner::Story | Manner::Crashes => {}
+            Manner::Crashes => {}
         }
         Ok(())
     }
@@ -576,17 +566,8 @@ impl Swarm {
         let searches = self.memory.is_some() && !scheduled;
         let has_isolation = setup.options.contains_key("isolation");
         let can_lag = stress.nodes >= 3 && stress.has(Kind::Partition);
-        let can_end = stress.has(Kind::Kill) || stress.has(Kind::Terminate);
-        let can_read = match self.is_free(WORKLOAD) {
-            true => stress
-                .abilities
-                .workloads
-                .iter()
-                .any(|it| allows(setup, it) && can_be_read(it)),
-            false => can_be_read(self.config.workload.0),
-        };
         // The weights are shares of the time. A single server restarts without an election, so a search strikes most often there.
-        // Stories and routine work need peers to go wrong.
+        // Routine work needs peers to go wrong.
         let by_size = |one: f64, several: f64| if stress.nodes == 1 { one } else { several };
         let search = by_size(8.5, 5.0);
         let has_moments = searches && self.config.source != NodeSource::Containers;
@@ -596,11 +577,6 @@ impl Swarm {
         let all = [
             (Manner::Search, search, faulty && has_moments),
             (Manner::Behind, 1.0, free && has_moments && can_lag),
-            (
-                Manner::Story,
-                by_size(0.5, 2.3),
-                free && searches && can_end && can_read,
-            ),
             (Manner::Blind, blind, faulty),
             (Manner::Routine, routine, free && stress.has_routine()),
             (Manner::Contention, contention, calm),
@@ -628,8 +604,8 @@ fn what(config: &Config, nodes: usize, manner: Manner, faults: &str) -> String {
     let mut parts = vec![
         config.case_name(),
         format!("{nodes} node{}", if nodes == 1 { "" } else { "s" }),
+        config.run.rate.to_string(),
     ];
-    parts.extend((manner != Manner::Story).then(|| config.run.rate.to_string()));
     let tiny = config.target.options.get("tiny");
     parts.extend(tiny.filter(|it| name(it) == "true").map(|_| "tiny".into()));
     parts.push(match manner {
@@ -639,7 +615,6 @@ fn what(config: &Config, nodes: usize, manner: Manner, faults: &str) -> String {
         Manner::Routine => format!("{faults} in turn"),
         Manner::Contention if config.schedule.sweep.is_some() => "no faults, a sweep".to_owned(),
         Manner::Contention => "no faults".to_owned(),
-        Manner::Story => format!("{faults} in a story"),
         Manner::Crashes => format!("{faults} at every file operation"),
     });
     parts.join(", ")

@@ -1,7 +1,6 @@
 # The setups that `schism hunt` may draw. The format is in docs/guides/hunt.md.
 # Earlier servers cannot sync a message before they acknowledge it. Later ones do so, because schism sets `sync_interval: always`.
 - nodes: [1, 3, 5]
-  majority: true
   since: { lose-unsynced: "2.10" }
 # Consumers have leaders of their own.
 - nodes: [3]
