@@ -7,9 +7,11 @@ use std::{
     time::Duration,
 };
 
+use serde_json::Value;
+
 use crate::{
     support::{Shell, ended, eventually},
-    targets::root,
+    targets::{json_lines, read, root},
 };
 
 /// A configuration with three faults, which all hit the current leader. The time between the faults is enough to elect a new
@@ -32,8 +34,35 @@ fn logs_of_a_cluster_keep_every_message_while_servers_are_cut_off_killed_and_pau
     let _alone = root::alone(&["nats-server"]);
     let shell = Shell::new();
     shell.write("nats.yaml", ONE_AFTER_THE_OTHER);
-    shell.judged(&["run", "nats.yaml"]).code(0).says("PASS");
+    let ended = shell.judged(&["run", "nats.yaml"]);
+    if ended.code == Some(1) {
+        assert_only_the_old_leader_differs(&shell, &ended.err);
+    } else {
+        ended.code(0).says("PASS");
+    }
     root::assert_nothing_left(shell.path());
+}
+
+/// Panics unless the last run has failed only for a bug of NATS 2.9: a leader that was cut off keeps a message that was never
+/// committed. See docs/targets/nats.md.
+fn assert_only_the_old_leader_differs(shell: &Shell, output: &str) {
+    let verdict: Value = serde_json::from_str(&read(shell, "verdict.json")).expect("JSON");
+    let text = |value: &Value| value.as_str().expect("a text").to_owned();
+    assert!(text(&verdict["story"]).starts_with("nats 2.9."), "{output}");
+    for check in verdict["checks"].as_array().expect("a list") {
+        let is_excused = check["name"] == "replicas";
+        assert!(is_excused || check["verdict"] == "pass", "{output}");
+    }
+    let [finding] = &verdict["findings"].as_array().expect("a list")[..] else {
+        panic!("{output}");
+    };
+    let faults = json_lines(&read(shell, "faults.jsonl"));
+    let cut = faults.iter().find(|step| step["kind"] == "partition");
+    let leader = text(&cut.expect("the leader was cut off")["nodes"][0]);
+    let title = text(&finding["title"]);
+    let is_named = title.starts_with(&format!("the data of {leader} differs"))
+        || title.ends_with(&format!("from that of {leader}"));
+    assert!(finding["code"] == "diverged" && is_named, "{output}");
 }
 
 #[test]
