@@ -169,6 +169,12 @@ impl Outcome {
             .collect()
     }
 
+    /// Returns the mark of one of the run's findings.
+    pub(super) fn mark(&self, found: &FindingEntry) -> Option<&Mark> {
+        let mut marks = self.symptoms.iter().flat_map(|it| &it.marks);
+        marks.find(|it| it.0 == found.number).map(|it| &it.1)
+    }
+
     /// Returns true if the run ended with an error of its own, or could not heal its nodes.
     pub(crate) fn is_broken(&self) -> bool {
         let error = self.verdict == Ending::Error && !self.is_interrupted();

@@ -14,7 +14,7 @@ use nemesis::{
     story::{Step, Story},
 };
 use reports::{
-    VerdictFile,
+    FindingEntry, VerdictFile,
     across::Ending,
     escape::{VALUE, inert},
 };
@@ -330,17 +330,23 @@ impl Replay {
         let case = launch::case(&layers, &self.config()?.faults.name(), self.seed)?;
         let interrupts =
             || u32::from(signals.exit().is_some()) + u32::from(signals.heal_only().is_stopped());
-        self.judge(&launch::run(case, "a try", &terminal.muted(), &interrupts)?)
+        let outcome = launch::run(case, "a try", &terminal.muted(), &interrupts)?;
+        // Crash states give each bug a run of its own, and the wanted one need not come first.
+        let others = outcome.others(&terminal.store()?)?;
+        let mut runs = [&outcome].into_iter().chain(&others);
+        let hit = runs.find(|run| !self.hits(run).is_empty());
+        self.judge(hit.unwrap_or(&outcome))
+    }
+
+    /// Returns the findings of a run that are wanted.
+    fn hits<'a>(&self, outcome: &'a Outcome) -> Vec<&'a FindingEntry> {
+        let findings = outcome.findings.iter();
+        Vec::from_iter(findings.filter(|it| self.wanted.counts(it, outcome.mark(it))))
     }
 
     /// Says what a try has shown. It is an error if the configuration was refused, or if schism has met a bug of its own.
     pub(crate) fn judge(&self, outcome: &Outcome) -> Result<Tried, Failure> {
-        let mark = |number: usize| {
-            let mut marks = outcome.symptoms.iter().flat_map(|it| &it.marks);
-            marks.find(|it| it.0 == number).map(|it| &it.1)
-        };
-        let findings = outcome.findings.iter();
-        let hits = Vec::from_iter(findings.filter(|it| self.wanted.counts(it, mark(it.number))));
+        let hits = self.hits(outcome);
         let is_fatal =
             |exit: &Exit| outcome.verdict == Ending::Error && outcome.exit == exit.code();
         if let Some(exit) = [Exit::Usage, Exit::Bug].into_iter().find(is_fatal) {
@@ -356,7 +362,7 @@ impl Replay {
         };
         let what = match (hits.first(), outcome.findings.first()) {
             (Some(hit), _) => hit.title.clone(),
-            (None, Some(other)) => format!("{}{}", other.title, unlike(mark(other.number))),
+            (None, Some(other)) => format!("{}{}", other.title, unlike(outcome.mark(other))),
             (None, None) if outcome.why.is_empty() => "no violation".to_owned(),
             (None, None) => format!("no violation; {}", outcome.why),
         };

@@ -72,6 +72,26 @@ mod nightly {
 
     #[test]
     #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
+    fn a_file_repeats_each_bug_of_its_states_whichever_comes_first() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        // This store loses unsynced writes, and does not start on a torn one.
+        write_adapter(&shell, "none");
+        let file = "
+target: ./flawed.yaml
+cluster: { lab: 1 }
+schedule: { crashes: { record: 500ms, rounds: 2 } }
+run: { time: 10m, settle: 3s, rate: 30/s, reads: 0.2 }
+";
+        shell.write("both.yaml", file);
+        for (class, exit) in [("lost-write", 1), ("no-restart", 1), ("diverged", 3)] {
+            let args = ["repro", "both.yaml", "--tries", "1", "--class", class];
+            shell.schism(&args).code(exit);
+        }
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
     fn a_hunt_begins_with_crash_states_and_remembers_those_that_are_exhausted() {
         let _alone = root::alone(&["/usr/bin/python3"]);
         let shell = Shell::new();
