@@ -208,7 +208,7 @@ findings:
   since: 2026-12-30
 - fingerprint: 39b243840bff
   case: rabbitmq
-  title: a new quorum queue loses its messages and its leader in a power failure
+  title: a new quorum queue loses its messages and its leader in a crash
   issue: known in part; see docs/findings/rabbitmq-new-queue-forgotten
   since: 2026-12-30
 - fingerprint: 24a035ed2b1b
@@ -234,5 +234,5 @@ findings:
 - fingerprint: ddff439652f0
   case: kafka
   title: recovery deletes a segment after a write to its mapped index has failed
-  issue: no report found; see docs/findings/kafka-index-fault-deletes-segment
+  issue: its cause is known; see docs/findings/kafka-index-fault-deletes-segment
   since: 2026-12-30

@@ -1,17 +1,11 @@
 #!/bin/sh
 # Repeats the bug with pika, the client of RabbitMQ's tutorials (Debian's python3-pika). Run it as root, in an empty folder, with RabbitMQ's
-# `sbin` and Erlang on the PATH. The arguments are the filesystem, and the seconds between the last confirm and the power failure:
+# `sbin` and Erlang on the PATH. The argument is the number of seconds between the last confirm and the kill:
 #
-#   unshare --net --mount --pid --fork --kill-child --mount-proc sh by-hand.sh ext4 0
-#
-# The power failure is a copy of the disk's image, which lacks what the kernel has not written yet.
+#   unshare --net --mount --pid --fork --kill-child --mount-proc sh by-hand.sh 0
 set -eu
 ip link set lo up
-truncate -s 400M disk.img
-"mkfs.$1" -q disk.img
-mkdir disk
-mount -o loop disk.img disk
-export HOME="$PWD" RABBITMQ_MNESIA_BASE="$PWD/disk" RABBITMQ_LOG_BASE="$PWD/log" RABBITMQ_ENABLED_PLUGINS_FILE="$PWD/plugins"
+export HOME="$PWD" RABBITMQ_MNESIA_BASE="$PWD/data" RABBITMQ_LOG_BASE="$PWD/log" RABBITMQ_ENABLED_PLUGINS_FILE="$PWD/plugins"
 export RABBITMQ_NODENAME=r@localhost
 start() {
   rm -rf log
@@ -20,17 +14,13 @@ start() {
 }
 client() { timeout 20 /usr/bin/python3 -uc "import os, pika, time; c = pika.BlockingConnection().channel(); c.confirm_delivery(); $1"; }
 start
-sync -f disk # The node is no longer new.
 
 client "c.queue_declare('q', durable=True, arguments={'x-queue-type': 'quorum'})
 for n in range(5): c.basic_publish('', 'q', str(n), pika.BasicProperties(delivery_mode=2), mandatory=True)
 print('5 messages are confirmed')
-time.sleep($2)
-os.kill($(cat disk/r@localhost.pid), 9)"
+time.sleep($1)
+os.kill($(cat data/r@localhost.pid), 9)"
 wait
-cp --sparse=always disk.img copy.img
-umount disk
-mount -o loop copy.img disk
 
 start
 grep -o 'Starting member as a new one.*' log/r@localhost.log || true

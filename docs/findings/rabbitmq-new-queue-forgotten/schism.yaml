@@ -1,8 +1,9 @@
 target: { adapter: rabbitmq, version: 4.2.5 }
 cluster: { lab: 1 }
 workload: consumers
-run: { time: 20s, concurrency: 24, rate: 30/s, synced_start: true }
+run: { time: 20s, concurrency: 24, rate: 100/s }
 workloads: { consumers: { keys: 1 } }
 schedule:
   script:
-    - { at: 0s, on: { log: ra started cluster with servers servers failed to, within: 10s }, inject: lose-unsynced, for: 500ms }
+    # The first call declares the queue. The kill comes after some messages were confirmed, and before the queue's name is saved.
+    - { at: 300ms, inject: kill, for: 500ms }
