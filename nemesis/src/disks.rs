@@ -5,7 +5,7 @@
 //! is written to the ledger, which is the run's journal of undo commands. A timer on the node also gets the command, and runs it
 //! if schism dies.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use control::{Cluster, Command, DataFiles, Node, Processes, RemoteExt, System};
 use serde::{Deserialize, Serialize};
@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Capabilities, DeadMan, Faults, Kind, Ledger, Sight,
     faults::on_node::{chain, line, same_login},
+    inject::at_once,
 };
 
 /// Executes the shell script `$3`, but only if a run still has a filesystem mounted on one of the directories `$4`, `$5` and so on.
@@ -96,6 +97,8 @@ pub struct Disks {
     cluster: Cluster,
     /// The node, its copy of schism, and the directory of each mount.
     mounts: Vec<[String; 3]>,
+    /// The options with which they were mounted.
+    options: Vec<String>,
 }
 
 impl Disks {
@@ -149,6 +152,7 @@ impl Disks {
         let mut disks = Self {
             cluster: cluster.clone(),
             mounts: Vec::new(),
+            options: Vec::new(),
         };
         let has = |kind| faults.0.iter().any(|track| track.fault.kind() == kind);
         let is_watched = sight.files || has(Kind::Disk);
@@ -170,8 +174,8 @@ impl Disks {
                 disks.mounts.push([node.name.clone(), helper.clone(), dir]);
             }
         }
-        let options = [medium.options(is_watched), vec![format!("--owner={run}")]];
-        match disks.each("mount", &options.concat()) {
+        disks.options = [medium.options(is_watched), vec![format!("--owner={run}")]].concat();
+        match disks.each("mount", &disks.options) {
             Ok(()) => Ok(disks),
             Err(why) => {
                 // If unmounting fails, the ledger still has the command that removes the mounts.
@@ -179,6 +183,17 @@ impl Disks {
                 Err(why)
             }
         }
+    }
+
+    /// Returns the commands that mount the filesystems of each node again after a reboot, for [`Injector::mounting`](crate::Injector::mounting).
+    pub fn after_boot(&self) -> BTreeMap<String, Vec<Command>> {
+        let options = [&self.options[..], &["--again".to_owned()]].concat();
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+        for mount in &self.mounts {
+            let own = all.entry(mount[0].clone()).or_default();
+            own.push(request(mount, "mount", &options));
+        }
+        all
     }
 
     /// Makes all that the system has written so far durable, whether or not it has synced it.
@@ -200,21 +215,23 @@ impl Disks {
     }
 
     fn each(&self, verb: &str, options: &[String]) -> Result<(), String> {
-        let mut mounts = self.mounts.iter();
-        mounts.try_for_each(|mount| self.ask(mount, verb, options).map(drop))
+        let each = at_once(self.cluster.nodes(), |node| {
+            let mut own = self.mounts.iter().filter(|mount| mount[0] == node.name);
+            own.try_for_each(|mount| self.ask(mount, verb, options).map(drop))
+        });
+        each.into_iter().collect()
     }
 
-    fn ask(
-        &self,
-        [node, helper, dir]: &[String; 3],
-        verb: &str,
-        options: &[String],
-    ) -> Result<String, String> {
-        let mut command = Command::new([helper, "node", "fuse", verb, dir]);
-        command.argv.extend_from_slice(options);
-        let done = self.cluster.remote(node).run(&command.root().idempotent());
+    fn ask(&self, mount: &[String; 3], verb: &str, options: &[String]) -> Result<String, String> {
+        let done = (self.cluster.remote(&mount[0])).run(&request(mount, verb, options));
         done.map(|output| output.text()).map_err(|e| e.to_string())
     }
+}
+
+fn request([_, helper, dir]: &[String; 3], verb: &str, options: &[String]) -> Command {
+    let mut command = Command::new([helper, "node", "fuse", verb, dir]);
+    command.argv.extend_from_slice(options);
+    command.root().idempotent()
 }
 
 /// Returns the command that a node runs by itself if schism has died. The command kills the system, unmounts the filesystems and

@@ -48,6 +48,9 @@ pub struct Plan {
 /// The name of schism's clients as an end of a link.
 pub const CLIENTS: &str = "clients";
 
+/// The exit status with which a probe says that the fault will not take effect, so that more probing is in vain.
+pub(crate) const IN_VAIN: i32 = 87;
+
 /// The commands for one node: apply and undo.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Action {

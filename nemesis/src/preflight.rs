@@ -8,8 +8,9 @@ use control::{Cluster, Command, Net, Node, RemoteExt, System};
 use crate::{
     Aim, Faults, Kind, Shape,
     at::Place,
+    inject::at_once,
     net::{self, NoFilter, Shaper},
-    upload::{self, Uploads},
+    upload::{self, Program, Uploads},
 };
 
 /// The cluster's fault-injection tools. They supplement the tools that the system under test provides itself.
@@ -203,11 +204,14 @@ impl Case<'_> {
 
     /// Makes sure that every node can run schism, and copies the executable to nodes that do not have it.
     pub fn helper(&mut self) {
-        for node in self.cluster.nodes() {
-            if self.capabilities.helper.contains_key(&node.name) {
-                continue;
-            }
-            match upload::place(self.cluster, node, self.exe, &self.capabilities.uploads) {
+        let mut lacking = self.cluster.nodes().to_vec();
+        lacking.retain(|node| !self.capabilities.helper.contains_key(&node.name));
+        let (program, uploads) = (Program::at(self.exe), &self.capabilities.uploads);
+        let placed = at_once(&lacking, |node| {
+            upload::place(self.cluster, node, &program, uploads)
+        });
+        for (node, placed) in lacking.iter().zip(placed) {
+            match placed {
                 Ok(path) => {
                     self.capabilities.helper.insert(node.name.clone(), path);
                 }

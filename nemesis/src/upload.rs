@@ -4,8 +4,11 @@
 //! only. schism never runs any other file that it finds on a node, even one at the same path as this executable, because that
 //! file may be another program or version.
 //!
+//! The program travels once for each version: a node keeps the latest in [`CACHE`], where only root can write, under the hash of its
+//! contents. The copy of a run is a link to that file, so another version can replace it at any time.
+//!
 //! The copy is removed when the run ends, for whatever reason. If schism dies, a *timer* on the node removes the copy. A timer
-//! is a dead man's switch that runs cleanup commands. At first the copy has a separate timer, which is armed before the upload.
+//! is a dead man's switch that runs cleanup commands. At first the copy has a separate timer, which is armed before the copy is made.
 //! Later, the run's own timer on the node takes over. That timer removes the copy only after it has undone all faults, because
 //! the undo commands (*undos*) may need the copy. The command that removes the copy is also recorded in the ledger (the run's
 //! journal of undos), so that `schism heal` can run it.
@@ -16,15 +19,16 @@ use std::{
     os::unix::fs::MetadataExt,
     path::Path,
     sync::{
-        Mutex, PoisonError,
+        Mutex, OnceLock, PoisonError,
         atomic::{AtomicU32, Ordering},
     },
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use control::{Cluster, Command, Local, Node, Remote, RemoteExt};
+use control::{Cluster, Command, Local, Node, Parcel, Remote, RemoteExt};
+use sha2::{Digest as _, Sha256};
 
-use crate::{DeadMan, Ledger, LedgerError, unfit::Unfit};
+use crate::{DeadMan, Ledger, LedgerError, inject::at_once, unfit::Unfit};
 
 /// The path of this program on the nodes of a lab. `harness/lab/src/root.rs` must use the same value.
 const LAB: &str = "/usr/lib/schism/schism";
@@ -32,6 +36,20 @@ const LAB: &str = "/usr/lib/schism/schism";
 const PATIENCE: Duration = Duration::from_secs(10);
 /// The timeout of a copy's separate timer: how long the node keeps the copy if schism dies before the run's own timer takes over.
 const LEASE: Duration = Duration::from_secs(30);
+/// The folder in which a node keeps the program between runs.
+const CACHE: &str = "/var/cache/schism";
+/// Makes room for the file `$1`: removes other versions, and parts whose upload has died. Exits with 0 if the file is there with
+/// the size `$2`, and with 1 if it can be sent.
+const ROOM: &str = r#"
+mkdir -p -m 755 "${1%/*}" && [ -w "${1%/*}" ] || exit 2
+for old in "${1%/*}"/helper-*; do
+    case $old in "$1") ;; *.schism-*) [ -d "/proc/${old##*-}" ] || rm -f "$old" ;; *) rm -f "$old" ;; esac
+done
+[ -f "$1" ] && [ "$(stat -c %s "$1")" = "$2" ]"#;
+/// Makes `$2` a copy of `$1` that survives a power failure.
+const LINK: &str = r#"
+ln -f "$1" "$2" 2>/dev/null || cp "$1" "$2" || { rm -f "$2"; exit 1; }
+sync "$2" "${2%/*}" 2>/dev/null || sync"#;
 const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
 
 /// The files that were copied to nodes. They are removed when this value is dropped.
@@ -40,6 +58,52 @@ pub struct Uploads {
     files: Mutex<Vec<Copy>>,
     /// The nodes that cannot run the program. The upload to these nodes is not retried for later faults.
     unfit: Mutex<BTreeMap<String, Unfit>>,
+}
+
+/// This program, which is read when the first node needs it.
+pub(crate) struct Program<'a> {
+    exe: &'a Path,
+    /// The contents, and their path in the cache of a node.
+    read: OnceLock<Result<(Parcel, String), String>>,
+}
+
+impl<'a> Program<'a> {
+    pub(crate) fn at(exe: &'a Path) -> Self {
+        Self {
+            exe,
+            read: OnceLock::new(),
+        }
+    }
+
+    /// Puts the program at `path` on a node. Calls `guard` just before that file is made.
+    fn copy(
+        &self,
+        remote: &dyn Remote,
+        path: &str,
+        guard: impl FnOnce() -> Result<(), String>,
+    ) -> Result<(), String> {
+        let read = || {
+            let bytes = fs::read(self.exe).map_err(|e| format!("{}: {e}", self.exe.display()))?;
+            let hash = Sha256::digest(&bytes);
+            let hash = String::from_iter(hash[..16].iter().map(|byte| format!("{byte:02x}")));
+            Ok((Parcel::new(bytes), format!("{CACHE}/helper-{hash}")))
+        };
+        let (parcel, cached) = self
+            .read
+            .get_or_init(read)
+            .as_ref()
+            .map_err(String::clone)?;
+        let said = |error: control::Error| error.to_string();
+        let room = Command::script(ROOM, [cached.clone(), parcel.contents().len().to_string()]);
+        match remote.exec(&room.root().idempotent()).map_err(said)?.status {
+            0 => {}
+            1 => remote.deliver(parcel, cached, 0o755).map_err(said)?,
+            _ => return guard().and_then(|()| remote.deliver(parcel, path, 0o755).map_err(said)),
+        }
+        guard()?;
+        let link = Command::script(LINK, [cached, path]).root().idempotent();
+        remote.run(&link).map(drop).map_err(said)
+    }
 }
 
 /// A copy on a node.
@@ -58,14 +122,15 @@ impl Uploads {
         if deadman.is_none() {
             return Ok(());
         }
-        let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
-        for copy in files.iter_mut() {
+        let files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
+        let each = at_once(&files, |copy| {
             // The removal runs as root, and so do the undos that need the copy. All root commands on a node share one timer,
             // which can therefore run the undos first and the removal last.
             deadman.arm_last(&copy.node, &remove(&copy.path))?;
-            std::mem::replace(&mut copy.timer, DeadMan::none()).stop(&BTreeSet::new());
-        }
-        Ok(())
+            copy.timer.stop(&BTreeSet::new());
+            Ok(())
+        });
+        each.into_iter().collect()
     }
 
     /// Records the removals in the ledger, for `heal`. Call this after recording all other entries that last for the whole run,
@@ -89,11 +154,11 @@ impl Uploads {
 impl Drop for Uploads {
     fn drop(&mut self) {
         let files = self.files.get_mut().unwrap_or_else(PoisonError::into_inner);
-        for copy in files.drain(..) {
+        at_once(files, |copy| {
             // If this fails, only a file in /var/tmp remains, and the ledger has its path.
             let _ = copy.cluster.remote(&copy.node).exec(&remove(&copy.path));
             copy.timer.stop(&BTreeSet::new());
-        }
+        });
     }
 }
 
@@ -101,27 +166,27 @@ impl Drop for Uploads {
 pub(crate) fn place(
     cluster: &Cluster,
     node: &Node,
-    exe: &Path,
+    program: &Program<'_>,
     uploads: &Uploads,
 ) -> Result<String, Unfit> {
-    let mut unfit = uploads.unfit.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some(why) = unfit.get(&node.name) {
+    let unfit = || uploads.unfit.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(why) = unfit().get(&node.name) {
         return Err(why.clone());
     }
-    find_or_copy(cluster, node, exe, uploads).inspect_err(|why| {
-        unfit.insert(node.name.clone(), why.clone());
+    find_or_copy(cluster, node, program, uploads).inspect_err(|why| {
+        unfit().insert(node.name.clone(), why.clone());
     })
 }
 
 fn find_or_copy(
     cluster: &Cluster,
     node: &Node,
-    exe: &Path,
+    program: &Program<'_>,
     uploads: &Uploads,
 ) -> Result<String, Unfit> {
     let remote = &**cluster.remote(&node.name);
-    let here = exe.to_string_lossy();
-    if let Some(identity) = identity(exe) {
+    let here = program.exe.to_string_lossy();
+    if let Some(identity) = identity(program.exe) {
         for path in [&*here, LAB] {
             if is(remote, path, &identity) && runs(remote, path).is_ok() {
                 return Ok(path.to_owned());
@@ -129,25 +194,21 @@ fn find_or_copy(
         }
     }
     same_architecture(remote)?;
-    let program = fs::read(exe).map_err(|e| Unfit::Other(format!("{}: {e}", exe.display())))?;
     let path = format!("/var/tmp/schism-helper-{}", unique());
-    let name = path.rsplit('/').next().unwrap_or_default();
-    let timer = DeadMan::new(cluster.clone(), name, LEASE);
-    timer
-        .arm_last(&node.name, &remove(&path))
-        .map_err(Unfit::Other)?;
-    let copy = Copy {
-        cluster: cluster.clone(),
-        node: node.name.clone(),
-        path: path.clone(),
-        timer,
+    let guard = || {
+        let name = path.rsplit('/').next().unwrap_or_default();
+        let timer = DeadMan::new(cluster.clone(), name, LEASE);
+        timer.arm_last(&node.name, &remove(&path))?;
+        let mut files = uploads.files.lock().unwrap_or_else(PoisonError::into_inner);
+        files.push(Copy {
+            cluster: cluster.clone(),
+            node: node.name.clone(),
+            path: path.clone(),
+            timer,
+        });
+        Ok(())
     };
-    let mut files = uploads.files.lock().unwrap_or_else(PoisonError::into_inner);
-    files.push(copy);
-    drop(files);
-    remote
-        .upload(&program, &path, 0o755)
-        .map_err(|e| Unfit::Other(e.to_string()))?;
+    program.copy(remote, &path, guard).map_err(Unfit::Other)?;
     runs(remote, &path).map(|()| path)
 }
 
@@ -171,11 +232,7 @@ pub(crate) fn restore(remote: &dyn Remote, path: &str) -> Result<(), String> {
     if runs(remote, path).is_ok() {
         return Ok(());
     }
-    let own = "/proc/self/exe";
-    let program = fs::read(own).map_err(|e| format!("{own}: {e}"))?;
-    remote
-        .upload(&program, path, 0o755)
-        .map_err(|e| e.to_string())
+    Program::at(Path::new("/proc/self/exe")).copy(remote, path, || Ok(()))
 }
 
 /// Returns a name that no other run has, on any machine. The name must be unique because runs may share nodes.

@@ -266,6 +266,7 @@ fn endpoint(
         .auth(auth)
         .key_name(host.key_name)
         .proxy(host.proxy)
+        .slack(ssh.slack.map(|it| it.0))
         .sudo_password(sudo))
 }
 

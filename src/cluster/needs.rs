@@ -7,9 +7,7 @@ use nemesis::Kind;
 use crate::config::Config;
 
 /// Programs that schism's scripts need but that a minimal Linux installation may lack.
-const TOOLS: [&str; 8] = [
-    "base64", "cut", "flock", "grep", "nohup", "sed", "setsid", "stat",
-];
+const TOOLS: [&str; 7] = ["cut", "flock", "grep", "nohup", "sed", "setsid", "stat"];
 /// The advice for a node that lacks one of these programs.
 pub(crate) const GET_TOOLS: &str =
     "install coreutils, util-linux, grep and sed there, or a BusyBox that has them";

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use control::{Cluster, Command, Error, Node, Processes, RemoteExt as _, Supervised};
+use control::{Cluster, Command, Error, Node, Processes, RemoteExt as _, Supervised, System};
+use nemesis::{DeadMan, Ledger};
 use subject::exit::Failure;
 
 use super::housed::Housing;
@@ -52,6 +53,29 @@ impl Supervisors {
     fn of(&self, node: &Node) -> &Supervised {
         &self.0[&node.name]
     }
+}
+
+/// Sees to it that schism's notes about a supervised server are removed if the run dies, unless a later run has taken them over.
+pub(crate) fn guard(
+    cluster: &Cluster,
+    system: &dyn System,
+    (run, ledger, deadman): (&str, &Ledger, &DeadMan),
+) -> Result<(), String> {
+    const CLAIM: &str = r#"echo "$2" >"$1.run""#;
+    const REMOVE: &str = r#"grep -qsvxF "$2" "$1.run" || rm -rf "$1" "$1".*"#;
+    let Some(processes) = system.processes().filter(|_| system.is_supervised()) else {
+        return Ok(());
+    };
+    let each = cluster.on_each(cluster.nodes(), |node, remote| {
+        let Some(notes) = processes.pid_file(node) else {
+            return Ok(Ok(()));
+        };
+        let script = |text| Command::script(text, [&notes, run]).root().idempotent();
+        remote.run(&script(CLAIM))?;
+        Ok(deadman.arm_for_run(&node.name, "notes", &script(REMOVE), ledger))
+    });
+    each.into_iter()
+        .try_for_each(|it| it.map_err(|e| e.to_string())?)
 }
 
 impl Housing for Supervisors {

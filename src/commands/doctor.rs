@@ -7,7 +7,7 @@ use subject::exit::{Exit, Failure};
 
 use crate::{
     args::{DoctorArgs, Loudness, Progress, RunArgs},
-    cluster::{access::Reached, needs},
+    cluster::{access::Reached, needs, ownership},
     config::Config,
     containers,
     execute::provision,
@@ -252,7 +252,15 @@ impl Page<'_> {
         cluster: &Cluster,
     ) -> Result<(), Failure> {
         let system = provision::system(entry, config, cluster.nodes())?;
-        self.faults_of(config, cluster, &*system)
+        if ownership::is_in_question(config)
+            && let Err(failure) = ownership::vacant(cluster, &*system)
+        {
+            let mut lines = failure.message.lines();
+            let fix = lines.next_back().unwrap_or_default();
+            self.bad(&Vec::from_iter(lines).join("; "), fix);
+        }
+        let cluster = provision::described(cluster.clone(), config)?;
+        self.faults_of(config, &cluster, &*system)
     }
 
     fn faults_of(

@@ -12,7 +12,7 @@ use subject::{
 
 use crate::{
     args::HealArgs,
-    cluster::{access::Access, namespaces},
+    cluster::{access::Access, deployed::Deployed, namespaces},
     execute::provision::PLACE,
     output::terminal::Terminal,
 };
@@ -85,13 +85,27 @@ pub(super) fn is_needed(run: &RunDir) -> bool {
     let path = run.path().join(LEDGER);
     let owes = path.exists() && !Ledger::open(&path).is_ok_and(|it| it.outstanding().is_empty());
     let is_gone = || access(run).is_ok_and(|it| it.is_some_and(|it| gone(&it).is_some()));
-    namespaces::is_left(run.path()) || owes && !is_gone()
+    namespaces::is_left(run.path()) || Deployed::is_left(run.path()) || owes && !is_gone()
 }
 
 /// Heals a run. Returns `None` if there is nothing to heal.
 fn heal_run(run: &RunDir, terminal: &Terminal) -> Result<Option<Exit>, Failure> {
     // Undo the faults before removing the run's data from the servers, because a server with an active fault may not answer.
-    let healed = heal_faults(run, terminal)?;
+    let mut healed = heal_faults(run, terminal)?;
+    // An undo that is still pending would start a server again.
+    if Deployed::is_left(run.path())
+        && healed != Some(Exit::Infrastructure)
+        && let Some(access) = access(run)?
+    {
+        let nodes = Deployed::remove(&access.connect()?, run)?.join(", ");
+        if !nodes.is_empty() {
+            let id = run.id();
+            terminal.print(&format!(
+                "{id}: removed its servers from {nodes}, and kept their logs\n"
+            ));
+            healed = Some(Exit::Pass);
+        }
+    }
     // The addresses of a lab's servers mean something only inside that lab.
     if let Some(Access::Lab { name, .. }) = access(run)?
         && namespaces::is_left(run.path())

@@ -31,7 +31,7 @@ mod target_keys;
 mod url;
 mod values;
 
-use std::{collections::BTreeMap, path::PathBuf, time::Duration};
+use std::{collections::BTreeMap, net::IpAddr, path::PathBuf, time::Duration};
 
 use nemesis::{Faults, Time};
 use serde::{Deserialize, Serialize};
@@ -252,6 +252,10 @@ pub(crate) struct ClusterConfig {
     pub(crate) ssh: SshConfig,
     /// How long a node waits for a heartbeat from schism before it undoes its faults by itself.
     pub(crate) lease: Time,
+    /// How long a host may take to boot after `power`, if not two minutes.
+    pub(crate) boot: Option<Time>,
+    /// Further addresses of the nodes, by their names.
+    pub(crate) addresses: BTreeMap<String, Vec<IpAddr>>,
     /// True if this is a further lab of a run, which only one thread uses.
     #[serde(skip)]
     pub(crate) is_further: bool,
@@ -308,6 +312,9 @@ pub(crate) struct SshConfig {
     pub(crate) sudo_password: Option<Secret>,
     /// The file of trusted host keys.
     pub(crate) known_hosts: Option<PathBuf>,
+    /// The time that every limit on the hosts gets in addition. Default: it follows the measured round trip.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) slack: Option<Time>,
 }
 
 /// The duration, the speed and the seed of a run.

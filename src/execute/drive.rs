@@ -5,19 +5,21 @@
 //! ```
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
 };
 
-use control::Cluster;
+use control::{Cluster, Command};
 use generator::Seed;
 use history::{
     Nodes,
     fault::{FaultEvent, FaultId, FaultStep},
 };
 use kit::{Lacks, Service};
-use nemesis::{Arrangement, Capabilities, DeadMan, Faults, Injector, Ledger, Schedule, Sight};
+use nemesis::{
+    Arrangement, Capabilities, DeadMan, Faults, Injector, Kind, Ledger, Schedule, Sight,
+};
 use reports::{Phases, Report, RunMeta, Window};
 use runner::{
     Counters, CutOff, Driver, Limits, PhaseSummary, RunClock, StopToken, blocking,
@@ -77,6 +79,8 @@ pub(crate) struct Ready {
     pub(crate) capabilities: Capabilities,
     /// The timers on the nodes that undo the faults if schism dies. Some runs have no timers.
     pub(crate) deadman: DeadMan,
+    /// The commands that mount the filesystems of each node again after a reboot.
+    pub(crate) mounts: BTreeMap<String, Vec<Command>>,
     /// The settings of the workload.
     pub(crate) settings: Settings,
     /// The workload's operations that the target does not support. They are determined after the target has started.
@@ -258,6 +262,7 @@ async fn drive(
         service,
         capabilities,
         deadman,
+        mounts,
         settings,
         lacks,
         meta,
@@ -321,13 +326,19 @@ async fn drive(
     let story = config.schedule.story.as_ref();
     let ends_at_a_crash = config.run.fail_fast || search.is_some() || story.is_some();
     let fail_fast = (ends_at_a_crash && !goes_on(&config)).then(|| enough.clone());
-    let injector = injector.watching(watch.listener(fail_fast));
+    let injector = injector
+        .mounting(mounts)
+        .watching(watch.listener(fail_fast));
     let injector = Arc::new(blocking(move || injector.seeing(sight, logs::is_log)).await?);
     injector
         .note_uploads()
         .map_err(|e| Failure::infrastructure(format!("cannot update the fault ledger: {e}")))?;
     let leftovers = Arc::clone(&injector);
-    for (node, fault) in blocking(move || leftovers.clear_leftovers()).await? {
+    let cleared = blocking(move || {
+        leftovers.learn_connections();
+        leftovers.clear_leftovers()
+    });
+    for (node, fault) in cleared.await? {
         ui.warn(&format!(
             "healed {node}: it was still cut off by {fault} of an earlier run"
         ));
@@ -343,10 +354,14 @@ async fn drive(
         true => schedule.widened(),
         false => schedule,
     };
+    let mut with_faults = PATIENCE_WITH_FAULTS + cluster.slack() * 4;
+    if !config.cluster.nodes.is_empty() && config.faults.kinds().contains(&Kind::Power) {
+        with_faults += cluster.boots_within();
+    }
     let patience = Limits {
-        op_deadline: PATIENCE_WITH_FAULTS,
+        op_deadline: with_faults,
         // A node may take a long time to restart. This is normal, so the nemesis gets a longer stall timeout than the clients.
-        stall: PATIENCE_WITH_FAULTS,
+        stall: with_faults,
         ..Limits::default()
     };
     let workers = schedule.workers().max(1);

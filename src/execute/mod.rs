@@ -73,6 +73,10 @@ use crate::{
     registry::{RegisteredTarget, TargetKind},
 };
 
+/// The number of sessions that are opened to a host before the first fault: for the probes of a fault, for a look at the server and at
+/// its connections, and for healing another fault.
+const SESSIONS: usize = 8;
+
 /// A finished run.
 pub(crate) struct Done {
     /// The exit code.
@@ -228,6 +232,19 @@ fn deploy(
         false => Capabilities::default(),
     };
     service.system().install(&cluster)?;
+    let is_distant = !config.cluster.nodes.is_empty() || config.cluster.engine_host.is_some();
+    if is_distant && !config.faults.0.is_empty() {
+        cluster.on_all(cluster.nodes(), |_, remote| {
+            remote.open_sessions(SESSIONS);
+            Ok(())
+        })?;
+    }
+    if is_distant && cluster.slack() >= Duration::from_secs(1) {
+        let slack = cluster.slack().as_secs();
+        ui.note(&format!(
+            "every time limit on the hosts is {slack}s longer than usual (cluster.ssh.slack)"
+        ));
+    }
     let (dir, meta) = open(&Known {
         nodes: cluster.nodes().iter().map(|n| n.name.clone()).collect(),
         promise: service.promise(config.workload.0),
@@ -274,6 +291,7 @@ fn deploy(
         space,
         capabilities,
         deadman,
+        mounts: Default::default(),
     };
     let concluded = match crashes {
         #[cfg(feature = "agent")]

@@ -2,6 +2,7 @@
 
 use std::{
     hash::{BuildHasher, RandomState},
+    net::IpAddr,
     path::Path,
     sync::Arc,
 };
@@ -18,7 +19,7 @@ use crate::{
         access::{Access, EngineHost},
         housed::{Housed, Housing},
         namespaces::Space,
-        needs,
+        needs, ownership,
         supervisors::Supervisors,
     },
     config::{
@@ -100,6 +101,42 @@ pub(crate) fn provision(
     if let Some(name) = &config.unset {
         return Err(Failure::usage(passwords::unset(name)));
     }
+    let mut found = by_source(entry, config, ui)?;
+    found.cluster = described(found.cluster, config)?;
+    if ownership::is_in_question(config) {
+        ownership::vacant(&found.cluster, &**found.service.system())?;
+    }
+    Ok(found)
+}
+
+/// Adds what the configuration says about the nodes.
+pub(crate) fn described(cluster: Cluster, config: &Config) -> Result<Cluster, Failure> {
+    let names = Vec::from_iter(cluster.nodes().iter().map(|node| node.name.as_str()));
+    let mut named = config.cluster.addresses.iter();
+    if let Some((name, _)) = named.clone().find(|(it, _)| !names.contains(&it.as_str())) {
+        return Err(Failure::usage(format!(
+            "cluster.addresses: there is no node {name:?}; the nodes are {}",
+            names.join(", ")
+        )));
+    }
+    let is_vital = |ip: &&IpAddr| {
+        ip.is_loopback()
+            || ip.is_unspecified()
+            || cluster.control_addresses.contains(&ip.to_string())
+    };
+    if let Some(ip) = named.find_map(|(_, all)| all.iter().find(is_vital)) {
+        return Err(Failure::usage(format!(
+            "cluster.addresses: cutting {ip} would cut a node off from itself or from schism; give the proxy an address of its own"
+        )));
+    }
+    let cluster = cluster.with_addresses(config.cluster.addresses.clone());
+    Ok(match config.cluster.boot {
+        Some(time) => cluster.booting_within(time.0),
+        None => cluster,
+    })
+}
+
+fn by_source(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     if let Some(described) = config
         .cluster
         .supervised

@@ -3,8 +3,8 @@
 
 use std::{path::Path, sync::Arc, time::Duration};
 
-use control::{Cluster, System};
-use nemesis::{Disks, Environments, Ledger, Medium, Sight, heal_ledger};
+use control::{Cluster, Command, RemoteExt as _, System};
+use nemesis::{Disks, Environments, Kind, Ledger, Medium, Sight, heal_ledger};
 use runner::store::META;
 use subject::{
     exit::{Exit, Failure},
@@ -14,7 +14,7 @@ use subject::{
 use super::drive::{self, Concluded, Ready};
 use crate::{
     args::Loudness,
-    cluster::namespaces,
+    cluster::{deployed::Deployed, namespaces, ownership, supervisors},
     config::NodeSource,
     output::{complaints::Complaints, ui::Ui},
     process::{bug_report, current_exe::ourselves, signals::Signals},
@@ -46,14 +46,21 @@ pub(super) fn serve(mut ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure
         ui.note(lacks);
     }
     let (disks, environments) = lay(&ready, &sight)?;
+    ready.mounts = disks.after_boot();
     // Dropping the last reference to `uploads` would remove the uploaded files from the nodes. Keep a reference, because the files
     // are needed until the last filesystem is unmounted.
     let _uploads = Arc::clone(&ready.capabilities.uploads);
     let ledger = ready.dir.path().join(LEDGER);
     let dir = ready.dir.clone();
     let timers = ready.deadman.unused();
-    let concluded = bug_report::caught(|| start(ready, sight, (&disks, &environments), ui))
-        .and_then(|concluded| concluded);
+    let mut deployed = None;
+    let concluded = bug_report::caught(|| {
+        if ready.config.source == NodeSource::Machines && !ready.config.cluster.nodes.is_empty() {
+            deployed = Some(Deployed::note(&cluster, &*system, &dir)?);
+        }
+        start(ready, sight, (&disks, &environments), ui)
+    });
+    let concluded = concluded.and_then(|concluded| concluded);
     if concluded.is_err() {
         // The logs may explain the error. Collect them now, because stopping the system removes them.
         for missing in logs::collect(&cluster, &*system, &dir) {
@@ -70,7 +77,8 @@ pub(super) fn serve(mut ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure
     }
     // Unmount the filesystems first. Stopping the system removes its directories, which must not contain mounts at that point.
     let unmounted = disks.unmount();
-    let stopped = system.stop(&cluster);
+    let forget = |()| deployed.map_or(Ok(()), |it| it.forget(&cluster, &dir));
+    let stopped = system.stop(&cluster).and_then(forget);
     if stopped.is_ok() {
         namespaces::settle(dir.path());
     }
@@ -120,6 +128,8 @@ fn lay(ready: &Ready, sight: &Sight) -> Result<(Disks, Environments), Failure> {
     let run = ready.dir.id();
     let uploads = &ready.capabilities.uploads;
     uploads.guard(&ready.deadman).map_err(broken)?;
+    let timers = (run.as_str(), &ledger, &ready.deadman);
+    supervisors::guard(&ready.cluster, &**ready.service.system(), timers).map_err(broken)?;
     let environments = Environments::lay(
         &ready.config.faults,
         &ready.cluster,
@@ -170,15 +180,23 @@ fn start(
     let _complaints = (ui.loudness() >= Loudness::Verbose)
         .then(|| Complaints::follow(ready.dir.path().join(COMPLAINTS), ui))
         .transpose()?;
-    system.start(cluster)?;
+    let is_shared = ownership::is_in_question(&ready.config);
+    let explained = |failure| match is_shared {
+        true => ownership::explain(failure, cluster, &**system),
+        false => failure,
+    };
+    system.start(cluster).map_err(|e| explained(e.into()))?;
     ui.phase("ready", Duration::ZERO);
     patient()?;
     await_healthy(cluster, system, &patient).map_err(|failure| match environments.suspect() {
-        Some(suspect) if !failure.exit.is_interrupt() => {
-            Failure::infrastructure(format!("{}; {suspect}", failure.message))
-        }
-        _ => failure,
+        Some(suspect) if !failure.exit.is_interrupt() => explained(Failure::infrastructure(
+            format!("{}; {suspect}", failure.message),
+        )),
+        _ => explained(failure),
     })?;
+    if is_shared {
+        ownership::ours(cluster, &**system)?;
+    }
     environments
         .take_effect()
         .map_err(Failure::infrastructure)?;
@@ -193,6 +211,12 @@ fn start(
         .prepare(&ready.service, &ready.settings, cluster.nodes())?;
     if ready.config.run.synced_start {
         disks.write_back().map_err(Failure::infrastructure)?;
+    }
+    if !ready.config.cluster.nodes.is_empty() && ready.config.faults.kinds().contains(&Kind::Power)
+    {
+        // A host must not lose the files that schism has written for the server, such as its configuration.
+        let sync = Command::new(["sync"]).root().idempotent().deadline(HEALTHY);
+        cluster.on_all(cluster.nodes(), |_, remote| remote.run(&sync))?;
     }
     if ready.config.source == NodeSource::Machines {
         server_settings::collect(cluster, &**system, &ready.dir);
@@ -215,7 +239,7 @@ pub(super) fn await_healthy(
     let (asked, of) = (Arc::clone(system), cluster.clone());
     let asking = std::thread::Builder::new()
         .name("schism-ready".to_owned())
-        .spawn(move || asked.await_healthy(&of, HEALTHY))
+        .spawn(move || asked.await_healthy(&of, HEALTHY + of.slack()))
         .map_err(|e| Failure::infrastructure(format!("cannot start a thread: {e}")))?;
     while !asking.is_finished() {
         patient()?;

@@ -29,6 +29,8 @@ pub(crate) struct Survey {
     pub(crate) nodes: Vec<String>,
     /// The kinds of fault that can be injected.
     pub(crate) faults: Vec<Kind>,
+    /// The reason for each of the other kinds.
+    pub(crate) refused: BTreeMap<Kind, String>,
     /// What the system can do.
     pub(crate) abilities: Abilities,
 }
@@ -95,11 +97,15 @@ pub(crate) fn survey(mut order: Order, terminal: &Terminal) -> Result<Survey, Fa
         service,
         ..
     } = provision(entry, config, &ui)?;
-    let mut faults = Vec::new();
-    if config.forbids_faults().is_none() {
-        let system = &**service.system();
-        let prepared = preflight(&Faults::all(), &cluster, system, &ourselves()?);
-        faults.extend(prepared.into_iter().flat_map(|it| it.faults.kinds()));
+    let (mut faults, mut refused) = (Vec::new(), BTreeMap::new());
+    if let Some(why) = config.forbids_faults() {
+        refused.extend(Kind::ALL.iter().map(|kind| (*kind, why.to_owned())));
+    } else {
+        let prepared = preflight(&Faults::all(), &cluster, &**service.system(), &ourselves()?);
+        faults.extend(prepared.iter().flat_map(|it| it.faults.kinds()));
+        for refusal in prepared.map_or_else(|all| all, |it| it.left_out) {
+            refused.entry(refusal.fault).or_insert(refusal.why);
+        }
     }
     let release = |option: &str| {
         let version = config.target.options.get(option)?.as_str()?;
@@ -110,6 +116,7 @@ pub(crate) fn survey(mut order: Order, terminal: &Terminal) -> Result<Survey, Fa
         releases: releases.collect(),
         nodes: Vec::from_iter(cluster.nodes().iter().map(|node| node.name.clone())),
         faults,
+        refused,
         abilities: Abilities::of(&service, cluster.nodes()),
     };
     // The system must end before its nodes are removed.

@@ -91,6 +91,7 @@ pub(super) fn run(first: &Ready, sweep: &Sweep, ui: &Arc<Ui>) -> Result<Conclude
             space: None,
             capabilities: Capabilities::default(),
             deadman: DeadMan::none(),
+            mounts: Default::default(),
             settings: settings.clone(),
         };
         let concluded = drive::run(ready, Sight::default(), ui)?;

@@ -30,19 +30,7 @@ pub(crate) fn collect(cluster: &Cluster, system: &dyn System, dir: &RunDir) -> V
     let fetched = cluster.on_each(cluster.nodes(), |node, remote| {
         let mut missing = Vec::new();
         for log in renewed(system, remote) {
-            let name = Path::new(&log)
-                .file_name()
-                .map_or("log".into(), |n| n.to_string_lossy());
-            let to = dir
-                .file(&format!("nodes/{}/{name}", node.name))
-                .map_err(|e| e.to_string());
-            let limit = if name == program::TALLY {
-                u64::MAX
-            } else {
-                LOG_BYTES
-            };
-            let got = to.and_then(|to| download(remote, &log, &to, limit));
-            if let Err(e) = got {
+            if let Err(e) = keep(remote, &log, dir) {
                 missing.push(format!("could not fetch a log: {e}"));
             }
         }
@@ -56,6 +44,19 @@ pub(crate) fn collect(cluster: &Cluster, system: &dyn System, dir: &RunDir) -> V
         .into_iter()
         .flat_map(|f| f.unwrap_or_else(|e| vec![e.to_string()]))
         .collect()
+}
+
+/// Copies one log of a node to the run's folder.
+pub(crate) fn keep(remote: &dyn Remote, log: &str, dir: &RunDir) -> Result<(), String> {
+    let name = Path::new(log).file_name();
+    let name = name.map_or("log".into(), |it| it.to_string_lossy());
+    let to = dir.file(&format!("nodes/{}/{name}", remote.node().name));
+    let limit = if name == program::TALLY {
+        u64::MAX
+    } else {
+        LOG_BYTES
+    };
+    download(remote, log, &to.map_err(|e| e.to_string())?, limit)
 }
 
 /// Brings the logs of a node up to date, and returns their paths there.

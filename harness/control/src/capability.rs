@@ -3,7 +3,7 @@
 //! need not know each other. Most methods return [`Command`]s. Commands are data, so they can be shown, tested, and recorded on
 //! disk before they run.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, net::IpAddr, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +17,9 @@ pub struct Cluster {
     /// The addresses from which our clients reach the nodes. A partition between nodes and clients applies to these
     /// addresses. The list is empty if the addresses are not known.
     pub control_addresses: Vec<String>,
+    /// Addresses of the nodes that only the user knows, by the name of the node.
+    further_addresses: BTreeMap<String, Vec<IpAddr>>,
+    boot: Duration,
 }
 
 impl Cluster {
@@ -31,7 +34,35 @@ impl Cluster {
             nodes,
             remotes,
             control_addresses,
+            further_addresses: BTreeMap::new(),
+            boot: Duration::from_secs(120),
         }
+    }
+    /// Names further addresses from which the traffic of each node arrives at the others, such as those of a NAT.
+    #[must_use]
+    pub fn with_addresses(mut self, by_node: BTreeMap<String, Vec<IpAddr>>) -> Self {
+        self.further_addresses = by_node;
+        self
+    }
+    /// Returns the addresses that [`with_addresses`](Self::with_addresses) has named for a node.
+    pub fn further_addresses(&self, node: &Node) -> &[IpAddr] {
+        let named = self.further_addresses.get(&node.name);
+        named.map_or(&[], Vec::as_slice)
+    }
+    /// Sets the time that a node may take to boot.
+    #[must_use]
+    pub fn booting_within(mut self, time: Duration) -> Self {
+        self.boot = time;
+        self
+    }
+    /// Returns the time that a node may take to boot.
+    pub fn boots_within(&self) -> Duration {
+        self.boot + self.slack()
+    }
+    /// Returns the [slack](Remote::slack) of the slowest node.
+    pub fn slack(&self) -> Duration {
+        let each = self.remotes.values().map(|remote| remote.slack());
+        each.max().unwrap_or_default()
     }
     /// Returns the nodes, in the order in which they were given.
     pub fn nodes(&self) -> &[Node] {
@@ -452,6 +483,10 @@ pub trait Net: Send + Sync {
     /// command runs on `node`. It uses the port if the protocol has ports. Returns `None` if the links have no protocols.
     fn sends(&self, _node: &Node, _to: &Node, _by: Protocol, _port: u16) -> Option<Command> {
         None
+    }
+    /// Returns the addresses by which a cut knows the packets of a node. Returns none if links are not cut by address.
+    fn addresses(&self, _node: &Node) -> Vec<IpAddr> {
+        Vec::new()
     }
     /// Returns whether a node has links only while its processes run, as containers do.
     fn ends_with_processes(&self) -> bool {

@@ -122,6 +122,11 @@ find || { echo gone; exit 0; }
         self.script(include_str!("daemon/ending.sh"), [])
     }
 
+    /// Returns a command that prints what [`Sockets::parse`](crate::Sockets::parse) reads.
+    pub(crate) fn sockets(&self) -> Command {
+        self.script(include_str!("daemon/sockets.sh"), [])
+    }
+
     /// Returns a command that removes the directory of the daemon with everything in it. If a filesystem is mounted on a
     /// subdirectory, that subdirectory is emptied but not removed.
     pub fn remove(&self) -> Command {

@@ -1,8 +1,8 @@
 //! Runs commands and copies files on a node. The trait [`Remote`] is the same for every way to reach a node.
 
-use std::{path::Path, time::Duration};
+use std::{path::Path, sync::Arc, time::Duration};
 
-use crate::{Command, Container, Node, Output};
+use crate::{Command, Container, Node, Output, Parcel};
 
 /// The largest number of bytes that a command may write to one of its two output streams.
 pub(crate) const OUTPUT_LIMIT: u64 = 16 << 20;
@@ -25,6 +25,21 @@ pub trait Remote: Send + Sync {
     /// Returns the container, if the node is one. Commands for such a node run on the container's host, and not inside
     /// the container.
     fn container(&self) -> Option<&Container> {
+        None
+    }
+    /// Writes a file like [`upload`](Self::upload), and compresses it on the way if that is of use.
+    fn deliver(&self, parcel: &Parcel, to: &str, mode: u32) -> Result<(), Error> {
+        self.upload(parcel.contents(), to, mode)
+    }
+    /// Returns the time that every limit gets in addition, because the node is distant or slow. [`exec`](Self::exec) adds it to the
+    /// deadline of a command.
+    fn slack(&self) -> Duration {
+        Duration::ZERO
+    }
+    /// Logs in ahead of time, so that this many commands can run at once without a login.
+    fn open_sessions(&self, _commands: usize) {}
+    /// Returns a further connection to the node, which no other command shares. Returns `None` if none is needed or possible.
+    fn apart(&self) -> Option<Arc<dyn Remote>> {
         None
     }
 }

@@ -5,9 +5,8 @@
 //! A libssh2 session has a single stream of packets, and must finish sending one packet before it starts the next. This module
 //! therefore gives each running command its own session, so nothing depends on the order of interleaved packets.
 //!
-//! Each node has a small *pool* that keeps a few idle sessions for later commands. The first session is opened at once, and stays
-//! open for the whole run unless it breaks. If a slow command occupies this session, the next command opens another session. So
-//! a slow command never delays a fast one, and a fast command usually needs no new login.
+//! Each node has a *pool* of open sessions. If all are in use, a command begins a login, and takes whichever session is ready
+//! first. So a slow command never delays a fast one by more than a login, and a slow login delays nothing while sessions become free.
 //!
 //! # Timeouts
 //!
@@ -16,6 +15,8 @@
 //! runs under `timeout -s KILL` (coreutils), which kills it shortly after its deadline, even if schism itself was killed.
 //! `timeout` does not kill daemons that the command started with `setsid`. TCP keepalive detects within a minute that a host has
 //! vanished.
+//!
+//! Every timeout is extended by the node's *slack*, which follows the time that an empty command takes there, unless it is set.
 //!
 //! Two waits have no timeout: resolving a host name, and waiting for an SSH agent that prompts its user.
 //!
@@ -44,6 +45,7 @@ mod host_key;
 #[cfg(feature = "ssh")]
 mod login;
 mod long_line;
+mod pool;
 #[cfg(feature = "ssh")]
 mod proxy;
 #[cfg(feature = "ssh")]
@@ -57,43 +59,59 @@ mod turn;
 
 use std::{
     path::Path,
-    sync::{Mutex, PoisonError},
-    time::Duration,
+    sync::Arc,
+    time::{Duration, Instant},
 };
 
 use broken::Broken;
 pub use endpoint::{Auth, Endpoint, HostKeys, Password};
+use pool::{Pool, log_in};
 use session::Session;
-use turn::Turn;
 
-use crate::{Command, Error, Node, Output, Remote, RemoteExt, sudo};
+use crate::{Command, Error, Node, Output, Parcel, Remote, RemoteExt, sudo};
 
-/// The largest number of unused sessions that the pool keeps.
-const KEPT: usize = 8;
+/// The time of an empty command for which the limits were chosen.
+const NEAR: Duration = Duration::from_millis(100);
+/// The slowest rate at which a file may travel, in bytes per second.
+const SLOWEST: u64 = 32 << 10;
+
+/// Returns the slack for a node on which an exchange takes so long. The factor allows for scripts that start many programs, and for
+/// load that comes later.
+fn slack_for(exchange: Duration) -> Duration {
+    (exchange.saturating_sub(NEAR) * 30).min(Duration::from_secs(60))
+}
+
+/// Returns the time limit for sending so many bytes.
+fn time_for(bytes: u64) -> Duration {
+    Duration::from_secs(120 + bytes / SLOWEST)
+}
 
 /// A node that is reached over SSH.
 pub struct Ssh {
-    endpoint: Endpoint,
-    /// The sessions that nobody uses at the moment. The session that was used last is at the end.
-    idle: Mutex<Vec<Session>>,
+    pool: Arc<Pool>,
+    slack: Duration,
 }
 
 impl std::fmt::Debug for Ssh {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Ssh")
-            .field("endpoint", &self.endpoint)
+            .field("endpoint", &self.pool.endpoint)
             .finish_non_exhaustive()
     }
 }
 
 impl Ssh {
     /// Connects to the node, checks its host key, and logs in.
-    pub fn connect(endpoint: Endpoint) -> Result<Self, Error> {
+    pub fn connect(mut endpoint: Endpoint) -> Result<Self, Error> {
+        endpoint.patience += endpoint.slack.unwrap_or_default();
         let first = log_in(&endpoint)?;
-        Ok(Self {
-            endpoint,
-            idle: Mutex::new(vec![first]),
-        })
+        let slack = endpoint.slack.unwrap_or_else(|| {
+            let measured = measure(&first, endpoint.patience);
+            endpoint.patience += measured;
+            measured
+        });
+        let pool = Pool::new(endpoint, first);
+        Ok(Self { pool, slack })
     }
 
     /// Runs a function with a session that nobody else uses. If the session breaks, retries once with a new session, but only if
@@ -103,51 +121,72 @@ impl Ssh {
         work: impl Fn(&Session) -> Result<T, Broken>,
         idempotent: bool,
     ) -> Result<T, Error> {
-        let taken = self.idle().pop();
-        let old = taken.is_some();
-        let session = match taken {
-            Some(session) => session,
-            None => log_in(&self.endpoint)?,
+        let attempt = |session: Session| {
+            let result = work(&session);
+            let is_usable = matches!(result, Ok(_) | Err(Broken::Command(_)));
+            self.pool.give_back(is_usable.then_some(session));
+            result
         };
-        let result = match self.attempt(session, &work) {
+        let (session, old) = self.pool.take()?;
+        let result = match attempt(session) {
+            // The unused sessions are as old as this one, and have most likely broken with it.
             Err(Broken::Lost { unsent, .. }) if idempotent || (unsent && old) => {
-                // The other unused sessions are as old as this one, and have most likely broken with it.
-                let others = std::mem::take(&mut *self.idle());
-                drop(others);
-                self.attempt(log_in(&self.endpoint)?, &work)
+                attempt(self.pool.take_new()?)
             }
             result => result,
         };
         result.map_err(Broken::into_error)
     }
 
-    /// Runs a function with a session, and keeps the session if it can be used again.
-    fn attempt<T>(
-        &self,
-        session: Session,
-        work: impl Fn(&Session) -> Result<T, Broken>,
-    ) -> Result<T, Broken> {
-        let result = work(&session);
-        if matches!(result, Ok(_) | Err(Broken::Command(_))) {
-            let mut idle = self.idle();
-            if idle.len() < KEPT {
-                idle.push(session);
-            }
+    /// Runs a command whose input goes on with these bytes.
+    fn feed(&self, command: &Command, bytes: &[u8]) -> Result<Output, Error> {
+        let command = &command.clone().deadline(command.deadline + self.slack);
+        let (endpoint, timed) = (&self.pool.endpoint, command.under_timer());
+        let password = endpoint.sudo_password.as_ref().map(Password::reveal);
+        let (words, prefix) = match self.needs_sudo(command) {
+            true => sudo::wrap(timed, password),
+            false => (timed, String::new()),
+        };
+        let line = crate::quote(&words).map_err(|e| self.io("sending a command", e))?;
+        let input = prefix + command.stdin.as_deref().unwrap_or_default();
+        let (line, input) = long_line::shortened(line, input);
+        let input = [input.as_bytes(), bytes].concat();
+        let mut output = self.with(
+            |session| session.exec((&line, &input), command, endpoint.patience),
+            command.idempotent,
+        )?;
+        if self.needs_sudo(command) {
+            sudo::admitted(&mut output.stderr, &endpoint.node.name, &endpoint.user)?;
         }
-        result
+        Ok(output)
     }
 
-    fn idle(&self) -> std::sync::MutexGuard<'_, Vec<Session>> {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Writes a file of `size` bytes, which the command `unpack` makes of `sent`. It is written as root, so it can be anywhere.
+    fn send(
+        &self,
+        (sent, unpack): (&[u8], &str),
+        size: usize,
+        to: &str,
+        mode: u32,
+    ) -> Result<(), Error> {
+        let time = time_for(sent.len() as u64);
+        let (mode, size, seconds) = (format!("{mode:o}"), size.to_string(), time.as_secs());
+        let words = [to, &mode, &size, &seconds.to_string(), unpack];
+        // The script outlives its own time limit, so that it can clean up.
+        let put = Command::script(include_str!("ssh/receive.sh"), words)
+            .root()
+            .idempotent()
+            .deadline(time + Duration::from_secs(30));
+        self.succeeded(&put, self.feed(&put, sent)?).map(drop)
     }
 
     fn needs_sudo(&self, command: &Command) -> bool {
-        command.root && self.endpoint.user != "root"
+        command.root && self.pool.endpoint.user != "root"
     }
 
     fn io(&self, what: impl Into<String>, reason: impl ToString) -> Error {
         Error::Io {
-            node: self.endpoint.node.name.clone(),
+            node: self.node().name.clone(),
             what: what.into(),
             reason: reason.to_string(),
         }
@@ -156,50 +195,45 @@ impl Ssh {
 
 impl Remote for Ssh {
     fn node(&self) -> &Node {
-        &self.endpoint.node
+        &self.pool.endpoint.node
     }
 
     fn exec(&self, command: &Command) -> Result<Output, Error> {
-        let timed = command.under_timer();
-        let password = self.endpoint.sudo_password.as_ref().map(Password::reveal);
-        let (words, prefix) = match self.needs_sudo(command) {
-            true => sudo::wrap(timed, password),
-            false => (timed, String::new()),
-        };
-        let line = crate::quote(&words).map_err(|e| self.io("sending a command", e))?;
-        let input = prefix + command.stdin.as_deref().unwrap_or_default();
-        let (line, input) = long_line::shortened(line, input);
-        let mut output = self.with(
-            |s| s.exec(&line, input.as_bytes(), command),
-            command.idempotent,
-        )?;
-        if self.needs_sudo(command) {
-            let (node, user) = (&self.endpoint.node.name, &self.endpoint.user);
-            sudo::admitted(&mut output.stderr, node, user)?;
-        }
-        Ok(output)
+        self.feed(command, &[])
     }
 
     fn upload(&self, contents: &[u8], to: &str, mode: u32) -> Result<(), Error> {
-        // The script runs as root, so that it can write anywhere. The contents travel as Base64, which every node can decode.
-        // If the connection breaks, the script just sees the end of its input. The script therefore checks the size of the file
-        // to detect an incomplete upload.
-        let script = r#"
-umask 077
-beside="$1.schism-$$"
-trap 'rm -f -- "$beside"' EXIT
-trap '' PIPE
-base64 -d >"$beside" || exit 1
-[ "$(wc -c <"$beside")" -eq "$3" ] || { echo "only part of the file arrived" >&2; exit 1; }
-chmod "$2" -- "$beside" && mv -fT -- "$beside" "$1"
-"#;
-        let size = contents.len().to_string();
-        let put = Command::script(script, [to.to_owned(), format!("{mode:o}"), size])
-            .root()
-            .idempotent()
-            .stdin(encode(contents))
-            .deadline(Duration::from_secs(120));
-        self.run(&put).map(drop)
+        self.send((contents, "cat"), contents.len(), to, mode)
+    }
+
+    fn deliver(&self, parcel: &Parcel, to: &str, mode: u32) -> Result<(), Error> {
+        let look = Command::script("command -v gzip", [""; 0]);
+        match self.exec(&look.root().idempotent())?.success() {
+            true => self.send(
+                (parcel.gzip(), "gzip -dc"),
+                parcel.contents().len(),
+                to,
+                mode,
+            ),
+            false => self.upload(parcel.contents(), to, mode),
+        }
+    }
+
+    fn slack(&self) -> Duration {
+        self.slack
+    }
+
+    fn open_sessions(&self, commands: usize) {
+        self.pool.fill(commands);
+    }
+
+    fn apart(&self) -> Option<Arc<dyn Remote>> {
+        let endpoint = self.pool.endpoint.clone();
+        let first = log_in(&endpoint).ok()?;
+        Some(Arc::new(Self {
+            pool: Pool::new(endpoint, first),
+            slack: self.slack,
+        }))
     }
 
     fn download(&self, from: &str, to: &Path, limit: u64) -> Result<u64, Error> {
@@ -225,7 +259,7 @@ chmod "$2" -- "$beside" && mv -fT -- "$beside" "$1"
                 [from.to_owned(), (at + 1).to_string(), piece.to_string()],
             );
             let bytes = self
-                .run(&read.root().idempotent().deadline(Duration::from_secs(120)))?
+                .run(&read.root().idempotent().deadline(time_for(piece)))?
                 .stdout;
             if bytes.is_empty() {
                 // The file was truncated while it was read, as can happen to logs.
@@ -238,14 +272,18 @@ chmod "$2" -- "$beside" && mv -fT -- "$beside" "$1"
     }
 }
 
-/// Opens a session. Waits first if too many logins to the same server are in progress.
-fn log_in(endpoint: &Endpoint) -> Result<Session, Error> {
-    let _turn = Turn::take(endpoint.address(), endpoint.patience);
-    Session::open(endpoint)
-}
-
-/// Returns the bytes as Base64 (RFC 4648).
-fn encode(bytes: &[u8]) -> String {
-    use base64::Engine as _;
-    base64::engine::general_purpose::STANDARD.encode(bytes)
+/// Returns the slack that the faster of two empty commands calls for. The first command of a session also pays for its set-up.
+fn measure(session: &Session, patience: Duration) -> Duration {
+    let nothing = Command::new(["true"]).deadline(patience);
+    let mut slack = Duration::MAX;
+    for _ in 0..2 {
+        let began = Instant::now();
+        // The next command notices a broken session by itself.
+        let is_broken = session.exec(("true", &[]), &nothing, patience).is_err();
+        slack = slack.min(slack_for(began.elapsed()));
+        if is_broken || slack.is_zero() {
+            break;
+        }
+    }
+    slack
 }

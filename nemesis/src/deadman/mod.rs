@@ -6,6 +6,9 @@
 //! removes itself. The loop consists of a few dozen lines of POSIX shell, so it works on every node. It belongs to no login
 //! session, so it continues when schism's SSH session ends.
 //!
+//! The renewals have a connection of their own, so no other command can hold them up. A renewal that finds no loop, as after a
+//! reboot, starts a new one with all pending undos.
+//!
 //! Some undos need root. Others must not run as root, for example an undo that restarts a database under its own user. So a node
 //! can have two loops. Root's loop keeps its files in `/run/schism/RUN-NODE`, and another user's loop keeps them in
 //! `/tmp/schism-UID-RUN-NODE`. The paths contain the node's name because several nodes may share a machine.
@@ -16,7 +19,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use control::{Cluster, Command, RemoteExt};
+use control::{Cluster, Command, Remote, RemoteExt};
 use history::fault::FaultId;
 
 use crate::Ledger;
@@ -47,8 +50,9 @@ struct Timers {
     state: Mutex<State>,
     /// Notified when `state.over` is set.
     over: Condvar,
-    /// A lock for each node, because two calls of `arm` at the same time would start two loops.
-    arming: BTreeMap<String, Mutex<()>>,
+    /// The pending undos of each node, by name. They stay locked while they are sent, because two calls of `arm` at the same time
+    /// would start two loops.
+    undos: BTreeMap<String, Mutex<BTreeMap<String, Command>>>,
 }
 
 #[derive(Default)]
@@ -69,20 +73,20 @@ impl DeadMan {
     }
 
     /// Returns timers on the nodes of this cluster. `lease` is how long a timer waits for a renewal, in whole seconds and at
-    /// least one second. Nothing happens on the nodes before the first fault.
+    /// least one second, and without the slack of the nodes. Nothing happens on the nodes before the first fault.
     pub fn new(cluster: Cluster, run: &str, lease: Duration) -> Self {
-        let arming = cluster
+        let undos = cluster
             .nodes()
             .iter()
-            .map(|n| (n.name.clone(), Mutex::new(())))
+            .map(|n| (n.name.clone(), Mutex::default()))
             .collect();
         Self(Some(Arc::new(Timers {
             run: run.to_owned(),
-            lease,
+            lease: lease + cluster.slack(),
             cluster,
             state: Mutex::default(),
             over: Condvar::new(),
-            arming,
+            undos,
         })))
     }
 
@@ -110,7 +114,7 @@ impl DeadMan {
 
     /// Gives the node's timer an undo for something that exists during the whole run. This undo runs after the undos of all
     /// faults. The undo is written to the ledger before the timer gets it.
-    pub(crate) fn arm_for_run(
+    pub fn arm_for_run(
         &self,
         node: &str,
         what: &str,
@@ -141,9 +145,9 @@ impl DeadMan {
         };
         let remote = timers.cluster.remote(node);
         let arm = arm(&timers.name(node), timers.lease, undo_name, undo);
-        let _one = timers.arming[node]
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut undos = timers.undos(node);
+        let is_first = !timers.state().beating.contains(node);
+        let own = is_first.then(|| remote.apart().unwrap_or_else(|| Arc::clone(remote)));
         let until = Instant::now() + LATE;
         loop {
             let output = remote.exec(&arm).map_err(|error| error.to_string())?;
@@ -156,12 +160,14 @@ impl DeadMan {
             }
             std::thread::sleep(Duration::from_millis(500));
         }
+        undos.insert(undo_name.to_owned(), undo.clone());
         let mut state = timers.state();
         state.loops.insert((node.to_owned(), undo.root));
-        if state.beating.insert(node.to_owned()) {
+        if let Some(own) = own {
+            state.beating.insert(node.to_owned());
             let (timers, node) = (Arc::clone(timers), node.to_owned());
             // The thread is detached: it ends with the run, and nothing waits for it.
-            std::thread::spawn(move || timers.renew(&node));
+            std::thread::spawn(move || timers.renew(&node, &*own));
         }
         Ok(())
     }
@@ -170,6 +176,7 @@ impl DeadMan {
     /// no harm.
     pub(crate) fn disarm(&self, node: &str, fault: FaultId, undo: &Command) {
         if let Some(timers) = &self.0 {
+            timers.undos(node).remove(&undo_name(fault));
             let command = disarm(&timers.name(node), fault, undo.root);
             let _ = timers.cluster.remote(node).exec(&command);
         }
@@ -209,6 +216,11 @@ impl Timers {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    fn undos(&self, node: &str) -> MutexGuard<'_, BTreeMap<String, Command>> {
+        let undos = self.undos[node].lock();
+        undos.unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Returns the name under which a node stores this run's timer.
     fn name(&self, node: &str) -> String {
         file_name(&format!("{}-{node}", self.run))
@@ -227,6 +239,7 @@ impl Timers {
         std::thread::scope(|scope| {
             for (node, root) in &loops {
                 scope.spawn(move || {
+                    self.undos(node).retain(|_, undo| undo.root != *root);
                     let _ = self
                         .cluster
                         .remote(node)
@@ -236,7 +249,7 @@ impl Timers {
         });
     }
 
-    fn renew(&self, node: &str) {
+    fn renew(&self, node: &str, remote: &dyn Remote) {
         let pause = self.lease / 4;
         loop {
             let state = self.state();
@@ -259,9 +272,13 @@ impl Timers {
             drop(state);
             for root in roots {
                 // A lost renewal does no harm, because the lease is four times as long as the interval between renewals.
-                let _ = self.cluster.remote(node).exec(
-                    &beat(&self.name(node), root).deadline(pause.max(Duration::from_secs(1))),
-                );
+                let beat = beat(&self.name(node), root).deadline(pause.max(Duration::from_secs(1)));
+                if remote.exec(&beat).is_ok_and(|it| it.status == TOO_LATE) {
+                    // If this fails, the next renewal tries again.
+                    for (name, undo) in self.undos(node).iter().filter(|(_, it)| it.root == root) {
+                        let _ = remote.exec(&arm(&self.name(node), self.lease, name, undo));
+                    }
+                }
             }
         }
     }

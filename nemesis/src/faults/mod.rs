@@ -23,7 +23,7 @@ mod own_links;
 mod packets;
 mod partition;
 mod pause;
-mod power;
+pub(crate) mod power;
 mod pressure;
 mod process;
 mod read_only;

@@ -8,8 +8,8 @@
 //! - For other nodes, the user must set the command that cuts the power, such as `echo b >/proc/sysrq-trigger`. The node runs this
 //!   command as root.
 //!
-//! Normally, a timer on each node heals the faults if schism dies. But a power cut also kills this timer. So if schism dies during
-//! this fault, the system under test stays down on the node until somebody runs `schism heal`.
+//! Normally, a timer on each node heals the faults if schism dies. A power cut also kills this timer, and schism starts a new one when
+//! the node is back. So if schism dies while the node is down, the system under test stays down there until somebody runs `schism heal`.
 
 use std::time::Duration;
 
@@ -18,50 +18,56 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     choice,
-    on_node::{line, mark, same_login},
+    on_node::{chain, line, mark, same_login},
     process,
 };
 use crate::{
     Case, Kind,
     at::{Aim, Place, one_or_many},
-    plan::{About, Action, Ask, Expect, Fault, Plan, Probe, Skip, View},
+    plan::{About, Action, Ask, Expect, Fault, IN_VAIN, Plan, Probe, Skip, View},
 };
 
-/// Writes an ID of the current boot to the disk. Arguments: `MARK COMMAND`. `MARK` is the name of the fault on the node. `COMMAND`
-/// cuts the power, and runs in the background shortly after this script has returned.
-const APPLY: &str = r#"
+/// The beginning of all scripts. `$1` is the name of the fault on the node. The note has the ID of the boot in which the fault began.
+const NOTE: &str = r#"
 dir=/var/lib/schism-power
-mkdir -p "$dir" || exit 1
+note=$dir/$1
 boot=$(cat /proc/sys/kernel/random/boot_id; sed 's/.*) //' /proc/1/stat | cut -d' ' -f20) || exit 1
-echo "$boot" >"$dir/$1" && sync -f "$dir/$1" || exit 1
-setsid /bin/sh -c 'sleep 0.3; eval "$1"' schism-power "$2" </dev/null >/dev/null 2>&1 &
+read -r up _ </proc/uptime
+up=${up%.*}
 "#;
-/// Checks whether the node has booted again and the process of the system under test is gone. Arguments: `MARK STATE`. `STATE` is a
-/// command that prints the state of that process.
+/// Writes the note. The command `$2` cuts the power, and runs in the background shortly after this script has returned.
+const APPLY: &str = r#"
+mkdir -p "$dir" && echo "$up" >"$note.at" && echo "$boot" >"$note" && sync -f "$note" || exit 1
+setsid /bin/sh -c 'sleep 0.3; (eval "$1") >"$0.said" 2>&1 || echo "exit status $?" >"$0.failed"' "$note" "$2" </dev/null >/dev/null 2>&1 &
+"#;
+/// Checks whether the node has booted again and the process of the system under test is gone. The command `$2` prints the state of that
+/// process. Exits with `$3` if the power will not fail.
 const LOOK: &str = r#"
-note=/var/lib/schism-power/$1
 state=$(sh -c "$2") || exit 1
-boot=$(cat /proc/sys/kernel/random/boot_id; sed 's/.*) //' /proc/1/stat | cut -d' ' -f20) || exit 1
 if [ ! -e "$note" ]; then echo "$state"
-elif [ "$boot" = "$(cat "$note")" ]; then echo "$state, not booted again"
-elif [ "$state" = gone ]; then echo "booted again"
-else echo "$state, booted again"
+elif [ "$boot" != "$(cat "$note")" ]; then [ "$state" = gone ] && echo "booted again" || echo "$state, booted again"
+elif [ -s "$note.failed" ]; then echo "the command failed with $(cat "$note.failed"): $(tail -n 1 "$note.said")" >&2; exit "$3"
+else echo "$state, not booted again"
 fi
 "#;
-/// Starts the process if it is down, and removes the boot ID that `APPLY` wrote. Arguments: `MARK START ENDED`. `ENDED` is the
-/// status of `START` for a process that ends at once; the script passes it on.
+/// Starts the process with the command `$2` if it is down, and removes the note. `$3` is the status for a process that ends at once; the
+/// script passes it on. `$4` is a command that restores what the node has lost in its reboot, if there is one.
 const UNDO: &str = r#"
-dir=/var/lib/schism-power
+if [ "$boot" = "$(cat "$note" 2>/dev/null)" ] && [ ! -s "$note.failed" ] && [ $((up - $(cat "$note.at"))) -lt 20 ]; then
+    echo "the power has not failed yet" >&2
+    exit 1
+fi
+sh -c "$4" >/dev/null || exit 1
 sh -c "$2"
 status=$?
 [ $status = 0 ] || [ $status = "$3" ] || exit 1
-rm -f "$dir/$1"
+rm -f "$note" "$note".*
 rmdir "$dir" 2>/dev/null
 exit $status
 "#;
 /// The file with an ID that changes at every boot of a kernel.
 const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
-/// The longest time that a node may take to boot.
+/// The time limit of the undo in the ledger. A run allows the time in [`control::Cluster::boots_within`] instead.
 const BOOT: Duration = Duration::from_secs(120);
 
 /// A fault that cuts the power of nodes.
@@ -131,26 +137,20 @@ impl Fault for Power {
             let (start, state) = (processes.start(node), processes.state(node));
             same_login(&[&start, &Command::new(["true"]).root()])?;
             let mark = mark(view, node, seed);
-            let script =
-                |script: &str, word: String| Command::script(script, [mark.clone(), word]).root();
+            let script = |script: &str, words: &[&str]| {
+                Command::script(&format!("{NOTE}{script}"), [&[&*mark], words].concat()).root()
+            };
+            let (ended, in_vain) = (control::ENDED_AT_ONCE.to_string(), IN_VAIN.to_string());
             Ok(Action {
                 node: node.name.clone(),
-                apply: script(APPLY, off),
-                undo: Command::script(
-                    UNDO,
-                    [
-                        mark.clone(),
-                        line(&start)?,
-                        control::ENDED_AT_ONCE.to_string(),
-                    ],
-                )
-                .root()
-                .idempotent()
-                .deadline(BOOT),
+                apply: script(APPLY, &[&off]),
+                undo: script(UNDO, &[&line(&start)?, &ended])
+                    .idempotent()
+                    .deadline(BOOT),
                 probe: Probe {
                     ask: Ask::On {
                         node: node.name.clone(),
-                        command: script(LOOK, line(&state)?).idempotent(),
+                        command: script(LOOK, &[&line(&state)?, &in_vain]).idempotent(),
                     },
                     ..process::state(processes, node, Expect::Prints("booted again".into()))
                 },
@@ -160,6 +160,13 @@ impl Fault for Power {
     fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
         process::wants_leader(&self.at, has_leader, seed)
     }
+}
+
+/// Returns the undo of a power cut that also runs `restore` once the node is back, before it starts the process.
+pub(crate) fn restoring(undo: &Command, restore: &[Command]) -> Result<Command, Skip> {
+    let mut undo = undo.clone();
+    undo.argv.push(line(&chain(&Vec::from_iter(restore))?)?);
+    Ok(undo)
 }
 
 /// Refuses nodes that run on the same kernel as schism. They are this machine itself, or containers on it, and the fault would

@@ -47,7 +47,7 @@ pub(super) fn apply(cluster: &Cluster, actions: &[Action]) -> (Vec<String>, Vec<
                 )
             };
             told.extend(lines.take(LINES).map(line));
-            remote.succeeded(apply, output)
+            remote.succeeded(apply, with_reason(output))
         });
         (done.err().map(|error| error.to_string()), told)
     });
@@ -55,9 +55,14 @@ pub(super) fn apply(cluster: &Cluster, actions: &[Action]) -> (Vec<String>, Vec<
     (errors.into_iter().flatten().collect(), told.concat())
 }
 
-/// Undoes one action. See [`insist`].
-pub(super) fn undo(cluster: &Cluster, action: &Action, until: Instant) -> Result<bool, String> {
-    insist(cluster, &action.node, &action.undo, until)
+/// Lets the last line of a command's output stand for its complaint, if it has made none.
+fn with_reason(mut output: Output) -> Output {
+    if output.complaint().is_empty() {
+        let text = output.text();
+        let last = text.lines().rfind(|line| !line.starts_with(TELLS));
+        output.stderr = last.unwrap_or("it printed nothing").into();
+    }
+    output
 }
 
 /// Runs a command on a node, and retries until it succeeds or the deadline passes. Always tries at least once. Returns false if the
@@ -73,7 +78,8 @@ pub(super) fn insist(
     let mut starts = 0;
     loop {
         let left = until.saturating_duration_since(Instant::now()).max(LEAST);
-        let Err(error) = remote.run(&bounded(command, left)) else {
+        let done = remote.exec(&bounded(command, left));
+        let Err(error) = done.and_then(|it| remote.succeeded(command, with_reason(it))) else {
             return Ok(true);
         };
         let ended = matches!(
@@ -105,7 +111,8 @@ pub(super) fn ask(cluster: &Cluster, probe: &Probe, within: Duration) -> Answer 
         Ask::Connect { address, port } => match (address.as_str(), *port).to_socket_addrs() {
             Err(error) => Answer::Nothing(format!("{address}: {error}")),
             Ok(mut found) => Answer::Connected(found.any(|to| {
-                match TcpStream::connect_timeout(&to, Duration::from_secs(1)) {
+                match TcpStream::connect_timeout(&to, Duration::from_secs(1) + cluster.slack() / 10)
+                {
                     Ok(_) => true,
                     Err(error) => error.kind() == std::io::ErrorKind::ConnectionRefused,
                 }
@@ -121,7 +128,7 @@ pub(super) fn bounded(command: &Command, within: Duration) -> Command {
 }
 
 /// Calls `work` for all items in parallel, each on its own thread. The results are in the order of the items.
-pub(super) fn at_once<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> T + Sync) -> Vec<T> {
+pub(crate) fn at_once<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> T + Sync) -> Vec<T> {
     std::thread::scope(|scope| {
         let work = &work;
         let threads: Vec<_> = items

@@ -20,15 +20,17 @@ mod traps;
 mod verify;
 mod vigil;
 mod watch;
+mod wires;
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     sync::Arc,
     time::{Duration, Instant},
 };
 
-use control::{Cluster, Net, RemoteExt, System};
+use control::{Cluster, Command, Net, RemoteExt, System};
 use decide::Declined;
+pub(crate) use hands::at_once;
 use history::{
     Nanos, Outcome, Reason,
     fault::{FaultEvent, FaultId, FaultStep, NOT_INJECTED},
@@ -41,10 +43,12 @@ use verify::{Phase, Seen};
 use vigil::Vigil;
 pub use vigil::{Circumstance, Life, OnSighting, ProcessExit, Sighting};
 pub use watch::CallsSoFar;
+use wires::Wires;
 
 use crate::{
     Among, Capabilities, Carried, DeadMan, FaultSpec, Kind, Ledger, Order, Owed,
     excuses::Ends,
+    faults::power,
     plan::{Action, Ask, Plan},
 };
 
@@ -91,6 +95,9 @@ pub struct Injector {
     registry: Registry,
     vigil: Vigil,
     traps: Traps,
+    wires: Wires,
+    /// The commands that mount the filesystems of each node again after a reboot.
+    mounts: BTreeMap<String, Vec<Command>>,
 }
 
 /// A fault that was not undone in time.
@@ -117,6 +124,7 @@ impl Injector {
         clock: Clock,
         on_step: OnStep,
     ) -> Self {
+        let (usual, slack) = (Limits::default(), cluster.slack());
         Self {
             cluster,
             system,
@@ -125,11 +133,18 @@ impl Injector {
             deadman,
             clock,
             on_step,
-            limits: Limits::default(),
+            limits: Limits {
+                leader: usual.leader + slack,
+                verify: usual.verify + slack,
+                heal: usual.heal + slack,
+                heal_verify: usual.heal_verify + slack,
+            },
             calls: Arc::new(|| (0, 0)),
             registry: Registry::default(),
             vigil: Vigil::default(),
             traps: Traps::default(),
+            wires: Wires::default(),
+            mounts: BTreeMap::new(),
         }
     }
 
@@ -142,6 +157,12 @@ impl Injector {
     /// Sets the function that counts the calls of clients. It is needed for faults that start after a certain number of calls.
     pub fn counting(mut self, calls: CallsSoFar) -> Self {
         self.calls = calls;
+        self
+    }
+
+    /// Sets the commands of [`Disks::after_boot`](crate::Disks::after_boot), which run when a node is back from a power cut.
+    pub fn mounting(mut self, mounts: BTreeMap<String, Vec<Command>>) -> Self {
+        self.mounts = mounts;
         self
     }
 
@@ -184,7 +205,7 @@ impl Injector {
     pub fn heal_all(&self, within: Duration) -> Vec<Unhealed> {
         self.registry.close();
         self.give_up_all();
-        let until = Instant::now() + within;
+        let until = Instant::now() + within + self.cluster.slack();
         let why: Vec<(FaultId, Outcome<Carried>)> =
             hands::at_once(&self.registry.active(), |fault| {
                 (*fault, self.heal(*fault, until))
@@ -350,8 +371,8 @@ impl Injector {
 
         let verified = match dead.is_empty() {
             true => {
-                self.look(fault, &plan, Phase::During, self.limits.verify)
-                    .ok
+                let within = self.limits.verify + self.boot_time(plan.kind == Kind::Power);
+                self.look(fault, &plan, Phase::During, within).ok
             }
             false => {
                 let why = format!("the process on {} had already ended", dead.join(" "));
@@ -434,12 +455,16 @@ impl Injector {
         // Some undos need longer than usual, for example if a member must join the cluster again. Let them finish, because half
         // an undo does not help.
         let usual = Limits::default().heal;
-        let patience = |action: &Action| match action.undo.deadline {
-            longer if longer > usual => until.max(Instant::now() + longer),
-            _ => until,
+        let patience = |action: &Action| {
+            let boot = self.boot_time(self.registry.lock().is_off(&action.node));
+            match action.undo.deadline {
+                longer if longer > usual => until.max(Instant::now() + longer.max(boot)),
+                _ => until + boot,
+            }
         };
         let undone = hands::at_once(&plan.actions, |action| {
-            let undone = hands::undo(&self.cluster, action, patience(action));
+            let undo = self.undo_of(plan, action)?;
+            let undone = hands::insist(&self.cluster, &action.node, &undo, patience(action));
             undone.inspect(|_| self.settled(fault, action))
         });
         let (mut errors, mut down) = (Vec::new(), Vec::new());
@@ -488,6 +513,25 @@ impl Injector {
         Outcome::Ok(Carried::Healed { verified })
     }
 
+    /// Returns the time that a node needs before it can answer.
+    fn boot_time(&self, is_off: bool) -> Duration {
+        match is_off {
+            true => self.cluster.boots_within(),
+            false => Duration::ZERO,
+        }
+    }
+
+    /// Returns the undo of an action while the run goes on. Unlike the undo in the ledger, it brings back the run's filesystems.
+    fn undo_of(&self, plan: &Plan, action: &Action) -> Result<Command, String> {
+        match self.mounts.get(&action.node) {
+            Some(mounts) if plan.kind == Kind::Power => {
+                let to_see = self.to_see(self.cluster.remote(&action.node).node());
+                power::restoring(&action.undo, &[&mounts[..], &to_see].concat()).map_err(|it| it.0)
+            }
+            _ => Ok(action.undo.clone()),
+        }
+    }
+
     fn look(&self, fault: FaultId, plan: &Plan, phase: Phase, within: Duration) -> Seen {
         let began = (self.clock)();
         let moot = |probe: &crate::Probe| {
@@ -504,7 +548,18 @@ impl Injector {
             plan.kind == Kind::Maintenance && plan.nodes.iter().any(|node| busy.contains_key(node))
         };
         let stop = || phase == Phase::During && (self.registry.closed() || is_cut_short());
-        let seen = verify::verify(&self.cluster, plan, phase, within, &moot, &stop);
+        let seen = std::thread::scope(|scope| {
+            let traffic =
+                (phase == Phase::During).then(|| scope.spawn(|| self.meets_traffic(plan)));
+            let probed = verify::verify(&self.cluster, plan, phase, within, &moot, &stop);
+            let traffic =
+                traffic.map(|it| it.join().unwrap_or_else(|e| std::panic::resume_unwind(e)));
+            match traffic.flatten() {
+                Some(traffic) if !traffic.ok => traffic.and(probed),
+                Some(traffic) if probed.ok => probed.and(traffic),
+                _ => probed,
+            }
+        });
         let step = match phase {
             Phase::During => FaultStep::Verify,
             Phase::After => FaultStep::HealVerify,

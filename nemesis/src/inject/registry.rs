@@ -78,6 +78,11 @@ impl State {
         }
         (apart, tight)
     }
+    /// Returns whether a fault has cut the power of a node.
+    pub(super) fn is_off(&self, node: &str) -> bool {
+        let mut plans = self.active.values().map(|active| &active.plan);
+        plans.any(|plan| plan.kind == Kind::Power && plan.nodes.iter().any(|it| it == node))
+    }
     /// Returns whether new faults are refused.
     pub(super) fn closed(&self) -> bool {
         self.closed

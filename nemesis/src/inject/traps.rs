@@ -115,25 +115,30 @@ impl Injector {
         is_log: fn(&str) -> bool,
     ) -> Result<Self, control::Error> {
         (self.traps.sight, self.traps.is_log) = (sight, is_log);
-        let Sight { files, names, .. } = self.traps.sight;
         self.cluster.on_all(self.cluster.nodes(), |node, remote| {
-            let pid_file = self.system.processes().and_then(|p| p.pid_file(node));
-            // A filesystem that read a file of its own would wait for itself.
-            let is_inside = |file: &String| self.directories(node).iter().any(|dir| std::path::Path::new(file).starts_with(dir));
-            let pid_file = pid_file.filter(|file| !is_inside(file));
-            let wish = json!({ "dirs": self.directories(node), "wish": { "observe": { "pid_file": pid_file } } });
-            if let Some(observe) = self.request(node, "tell", &wish).filter(|_| files) {
-                remote.run(&observe)?;
-            }
-            let data = self.system.data_files().filter(|_| names);
-            for dir in data.iter().flat_map(|data| data.directories(node)) {
-                if let Some(journal) = self.helper(node, &["fuse", "journal", &dir]) {
-                    remote.run(&journal.root())?;
-                }
-            }
-            Ok(())
+            let mut requests = self.to_see(node).into_iter();
+            requests.try_for_each(|request| remote.run(&request).map(drop))
         })?;
         Ok(self)
+    }
+
+    /// Returns the commands that make a node's newly mounted filesystems record what the run needs.
+    pub(super) fn to_see(&self, node: &Node) -> Vec<Command> {
+        let Sight { files, names, .. } = self.traps.sight;
+        let pid_file = self.system.processes().and_then(|p| p.pid_file(node));
+        // A filesystem that read a file of its own would wait for itself.
+        let is_inside = |file: &String| {
+            let mut directories = self.directories(node).into_iter();
+            directories.any(|dir| std::path::Path::new(file).starts_with(dir))
+        };
+        let pid_file = pid_file.filter(|file| !is_inside(file));
+        let wish = json!({ "dirs": self.directories(node), "wish": { "observe": { "pid_file": pid_file } } });
+        let observe = self.request(node, "tell", &wish).filter(|_| files);
+        let data = self.system.data_files().filter(|_| names);
+        let directories = data.into_iter().flat_map(|data| data.directories(node));
+        let journals = directories.filter_map(|dir| self.helper(node, &["fuse", "journal", &dir]));
+        let all = observe.into_iter().chain(journals);
+        all.map(Command::root).collect()
     }
 
     /// Returns whether file operations are watched, and whether log lines are.

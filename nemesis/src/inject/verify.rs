@@ -13,7 +13,7 @@ use std::{
 use control::Cluster;
 
 use super::hands::{self, Answer};
-use crate::plan::{Ask, Expect, Plan, Probe, Role};
+use crate::plan::{Ask, Expect, IN_VAIN, Plan, Probe, Role};
 
 /// The time at which a fault is verified: while it should be in force, or after healing. The phase decides the expected answers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,6 +27,16 @@ pub(super) enum Phase {
 pub(super) struct Seen {
     pub(super) ok: bool,
     pub(super) detail: String,
+}
+
+impl Seen {
+    /// Returns the result of both checks.
+    pub(super) fn and(self, other: Self) -> Self {
+        Self {
+            ok: self.ok && other.ok,
+            detail: format!("{}; {}", self.detail, other.detail),
+        }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -65,6 +75,7 @@ pub(super) fn verify(
     let mut judged = vec![Judged::Open; probes.len()];
     let mut said = vec![String::new(); probes.len()];
     let until = Instant::now() + within;
+    let mut is_in_vain = false;
     loop {
         let counting = probes.iter().zip(&judged).any(|(probe, judged)| {
             expected(probe, phase) == &Expect::Positive && *judged != Judged::Met
@@ -83,6 +94,7 @@ pub(super) fn verify(
                 if let (Role::Effect, Answer::Output(output)) = (probes[i].role, &answer) {
                     said[i] = clip(&output.text());
                 }
+                is_in_vain |= matches!(&answer, Answer::Output(it) if it.status == IN_VAIN);
                 judged[i] = if moot(probes[i]) {
                     Judged::Moot
                 } else {
@@ -102,7 +114,7 @@ pub(super) fn verify(
                 .zip(&judged)
                 .any(|(probe, judged)| bites(probe, phase, judged));
         let settled = settled && !hidden;
-        if settled || stop() || Instant::now() + ROUND >= until {
+        if settled || is_in_vain || stop() || Instant::now() + ROUND >= until {
             return sum_up(&probes, &judged, &said, phase);
         }
         std::thread::sleep(ROUND);

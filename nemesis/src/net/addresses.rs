@@ -1,6 +1,10 @@
 //! Resolves host names to IP addresses. Packet filters need addresses, but users write names. A name may resolve differently on
 //! different machines: a Debian host, for example, resolves its own name to 127.0.1.1. So names are looked up on this machine and
 //! on every node. All addresses that are found are used, except loopback addresses.
+//!
+//! Servers may talk by other addresses than those that the user logs in to, such as those of a second network card. So each node is
+//! also asked for all its addresses. Left out are those that could be somebody else's too: addresses that are valid only on one link,
+//! and addresses that several nodes have, such as that of Docker's bridge.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -8,16 +12,26 @@ use std::{
     time::Duration,
 };
 
-use control::{Cluster, Command};
+use control::{Cluster, Command, Node};
+
+/// Prints the addresses of a node. Not every node has `ip`.
+const OWN: &str = "grep -B 1 '/32 host LOCAL' /proc/net/fib_trie; cat /proc/net/if_inet6";
 
 /// The addresses of each name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Addresses(BTreeMap<String, Vec<IpAddr>>);
+pub struct Addresses {
+    named: BTreeMap<String, Vec<IpAddr>>,
+    /// The other addresses of each node, by the name of the node.
+    further: BTreeMap<String, Vec<IpAddr>>,
+}
 
 impl Addresses {
     /// Returns a table of known addresses.
     pub fn known(addresses: BTreeMap<String, Vec<IpAddr>>) -> Self {
-        Self(addresses)
+        Self {
+            named: addresses,
+            further: BTreeMap::new(),
+        }
     }
 
     /// Looks up the names of the nodes and the clients. Names that cannot be resolved anywhere get no addresses.
@@ -58,18 +72,58 @@ impl Addresses {
                 }
             }
         }
-        Self(
-            found
-                .into_iter()
-                .map(|(name, ips)| (name, ips.into_iter().collect()))
-                .collect(),
-        )
+        let taken = BTreeSet::from_iter(found.values().flatten().copied());
+        let listed = |(name, ips)| (name, Vec::from_iter(ips));
+        Self {
+            named: found.into_iter().map(listed).collect(),
+            further: further(cluster, &taken),
+        }
     }
 
     /// Returns the addresses of a name.
     pub fn of(&self, name: &str) -> &[IpAddr] {
-        self.0.get(name).map_or(&[], Vec::as_slice)
+        self.named.get(name).map_or(&[], Vec::as_slice)
     }
+
+    /// Returns the addresses that a node has besides those of its name.
+    pub(super) fn further(&self, node: &Node) -> &[IpAddr] {
+        self.further.get(&node.name).map_or(&[], Vec::as_slice)
+    }
+}
+
+/// Finds the addresses that belong to only one node each, and are not `taken`. Adds those that the user has named.
+fn further(cluster: &Cluster, taken: &BTreeSet<IpAddr>) -> BTreeMap<String, Vec<IpAddr>> {
+    let ask = Command::script::<&str>(OWN, []).idempotent();
+    // The engine knows the addresses of a container. If a node does not answer, the check of the servers' traffic shows what is missing.
+    let own = cluster.on_each(cluster.nodes(), |_, remote| match remote.container() {
+        Some(_) => Ok(BTreeSet::new()),
+        None => Ok(own(&remote.exec(&ask)?.text())),
+    });
+    let own = Vec::from_iter(own.into_iter().map(Result::unwrap_or_default));
+    let is_unique = |ip: &&IpAddr| own.iter().filter(|of| of.contains(ip)).count() == 1;
+    let of_node = |(node, own): (&Node, &BTreeSet<IpAddr>)| {
+        let all = own.iter().filter(is_unique);
+        let all = BTreeSet::from_iter(all.chain(cluster.further_addresses(node)).copied());
+        (node.name.clone(), Vec::from_iter(&all - taken))
+    };
+    cluster.nodes().iter().zip(&own).map(of_node).collect()
+}
+
+/// Reads what [`OWN`] prints.
+fn own(text: &str) -> BTreeSet<IpAddr> {
+    let address = |line: &str| match line.trim().strip_prefix("|-- ") {
+        Some(four) => four.parse().ok(),
+        None => {
+            let six = line.split(' ').next().filter(|hex| hex.len() == 32)?;
+            Some(u128::from_str_radix(six, 16).ok()?.to_be_bytes().into())
+        }
+    };
+    let is_local = |ip: &IpAddr| match ip {
+        IpAddr::V4(ip) => ip.is_link_local(),
+        IpAddr::V6(ip) => ip.is_unicast_link_local(),
+    };
+    let all = text.lines().filter_map(address);
+    all.filter(|ip| usable(ip) && !is_local(ip)).collect()
 }
 
 fn parse(stdout: &[u8]) -> Vec<(String, IpAddr)> {
@@ -88,6 +142,16 @@ fn usable(ip: &IpAddr) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_node_has_the_addresses_of_all_its_cards_except_local_ones() {
+        let said = "     |-- 10.77.1.11\n        /32 host LOCAL\n--\n     |-- 127.0.0.1\n        /32 host LOCAL\n\
+                    fd770001000000000000000000000011 03 40 00 80     eth1\n\
+                    fe80000000000000505400fffe770101 03 40 20 80     eth1\n\
+                    00000000000000000000000000000001 01 80 10 80       lo\n";
+        let meant = ["10.77.1.11", "fd77:1::11"].map(|it| it.parse().unwrap());
+        assert_eq!(own(said), meant.into());
+    }
 
     #[test]
     fn loopback_and_nonsense_from_a_node_are_left_out() {

@@ -1,9 +1,11 @@
 //! Finds out which nodes of a cluster are containers, because a partition must treat containers differently from other nodes.
 //! Each container has a network of its own, and a container's addresses may change each time the container starts.
 
-use std::{collections::BTreeMap, fmt, sync::Arc};
+use std::{collections::BTreeMap, fmt, net::IpAddr, sync::Arc};
 
 use control::{Cluster, Container, Node, Remote};
+
+use super::Addresses;
 
 /// The nodes of a cluster that are containers, by name.
 #[derive(Clone, Default)]
@@ -24,6 +26,19 @@ impl Containers {
     /// Returns the container of a node, or `None` if the node is not a container.
     pub(super) fn get(&self, node: &Node) -> Option<&Container> {
         self.0.get(&node.name)?.container()
+    }
+
+    /// Returns the addresses at which probes call a node. A container may get new addresses each time it starts.
+    pub(super) fn named(&self, node: &Node, addresses: &Addresses) -> Vec<IpAddr> {
+        match self.get(node) {
+            Some(container) => container.addresses(),
+            None => addresses.of(&node.address).to_vec(),
+        }
+    }
+
+    /// Returns all addresses by which faults know a node.
+    pub(super) fn all(&self, node: &Node, addresses: &Addresses) -> Vec<IpAddr> {
+        [&self.named(node, addresses), addresses.further(node)].concat()
     }
 
     /// Returns the port at which other nodes reach the server of a node. `port` is the port at which clients reach the same
@@ -52,7 +67,7 @@ mod tests {
     use control::{Engine, Net as _, Peer};
 
     use super::*;
-    use crate::net::{Addresses, Filter, PacketFilter};
+    use crate::net::{Filter, PacketFilter};
 
     #[test]
     fn a_container_is_cut_off_from_clients_at_the_port_that_it_has_inside() {

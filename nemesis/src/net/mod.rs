@@ -14,8 +14,9 @@ mod iptables;
 mod nft;
 mod reach;
 mod shape;
+pub(crate) mod traffic;
 
-use std::{collections::BTreeMap, net::IpAddr};
+use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 
 pub use addresses::Addresses;
 use containers::Containers;
@@ -33,6 +34,8 @@ pub struct PacketFilter {
     probe_port: u16,
     means: String,
     containers: Containers,
+    /// How long a probe waits for an answer.
+    wait: Duration,
 }
 
 /// The prefix of the names of schism's tables and chains, such as `schism_f3` for the fault `f3`.
@@ -107,10 +110,9 @@ impl Only {
                 .collect::<Vec<_>>()
         };
         match (ports.as_slice(), protocol) {
-            ([], None) => vec![Self::Any],
-            ([], Some(Protocol::Icmp)) => NEIGHBOURS
+            ([], None | Some(Protocol::Icmp)) => NEIGHBOURS
                 .map(Self::Neighbours)
-                .chain([Self::All(Protocol::Icmp)])
+                .chain([protocol.map_or(Self::Any, Self::All)])
                 .collect(),
             ([], Some(protocol)) => vec![Self::All(*protocol)],
             (ports, _) => ports.iter().flat_map(one).collect(),
@@ -167,21 +169,21 @@ impl PacketFilter {
             probe_port,
             means,
             containers: Containers::default(),
+            wait: reach::wait(Duration::ZERO),
         }
     }
 
-    /// Records which nodes of the cluster are containers.
+    /// Records which nodes of the cluster are containers, and how slow the nodes are.
     fn of(mut self, cluster: &Cluster) -> Self {
         self.containers = Containers::of(cluster);
+        self.wait = reach::wait(cluster.slack());
         self
     }
 
-    /// Returns the current addresses of a node. A container may get new addresses each time it starts.
-    fn addresses(&self, node: &Node) -> Vec<IpAddr> {
-        match self.containers.get(node) {
-            Some(container) => container.addresses(),
-            None => self.addresses.of(&node.address).to_vec(),
-        }
+    /// Returns a probe that tries to connect from one node to these ports of another.
+    fn probe(&self, node: &Node, to: &Node, ports: &[u16]) -> Command {
+        let to = self.containers.named(to, &self.addresses);
+        self.at(node, reach::tcp(&to, ports, self.wait))
     }
 
     /// Wraps a command so that it runs in the node's network namespace. Only containers need this, because a container does not
@@ -278,18 +280,25 @@ impl Net for PacketFilter {
         }
     }
     fn reaches(&self, node: &Node, to: &Node) -> Command {
-        self.at(node, reach::tcp(&self.addresses(to), &[self.probe_port]))
+        self.probe(node, to, &[self.probe_port])
     }
     fn reaches_port(&self, node: &Node, to: &Node, port: u16) -> Option<Command> {
         let port = self.containers.inside(to, port);
-        Some(self.at(node, reach::tcp(&self.addresses(to), &[port])))
+        Some(self.probe(node, to, &[port]))
     }
     fn crosses(&self, node: &Node, to: &Node, port: u16) -> Option<Command> {
         let ports = [self.probe_port, self.containers.inside(to, port)];
-        Some(self.at(node, reach::tcp(&self.addresses(to), &ports)))
+        Some(self.probe(node, to, &ports))
     }
     fn sends(&self, node: &Node, to: &Node, by: Protocol, port: u16) -> Option<Command> {
-        Some(self.at(node, reach::send(&self.addresses(to), by, port)))
+        if by == Protocol::Tcp {
+            return Some(self.probe(node, to, &[port]));
+        }
+        let to = self.containers.named(to, &self.addresses);
+        Some(self.at(node, reach::send(&to, by, port)))
+    }
+    fn addresses(&self, node: &Node) -> Vec<IpAddr> {
+        self.containers.all(node, &self.addresses)
     }
     fn dropped(&self, fault: &str, node: &Node) -> Command {
         let dropped = match self.filter(node) {

@@ -1,4 +1,4 @@
-//! Checks whether one node reaches another, by trying a TCP connection with a timeout of one second. The check is a shell script
+//! Checks whether one node reaches another, by trying a TCP connection with a short timeout. The check is a shell script
 //! that uses bash, nc, python3 or perl, whichever the node has. If the node has none of them, the script uses ping. A refused
 //! connection counts as success, because the refusal proves that the link works.
 
@@ -7,36 +7,36 @@ use std::{net::IpAddr, time::Duration};
 use control::{Command, Protocol};
 
 /// A script that tries to connect to every address at every port, all at the same time. `$1` has the ports, separated by commas,
-/// and the remaining arguments are the addresses. The script succeeds if at least one attempt gets an answer.
+/// and the remaining arguments are the addresses. The script succeeds if at least one attempt gets an answer within `$wait` seconds.
 const SCRIPT: &str = r#"
 export LC_ALL=C
 ports=$1; shift
 try() {
     if command -v bash >/dev/null 2>&1 && command -v timeout >/dev/null 2>&1; then
-        said=$(timeout 1 bash -c ': <>"/dev/tcp/$0/$1"' "$1" "$port" 2>&1) && return 0
+        said=$(timeout "$wait" bash -c ': <>"/dev/tcp/$0/$1"' "$1" "$port" 2>&1) && return 0
         case $said in *refused*) return 0 ;; *"No such file"*) ;; *) return 1 ;; esac
     fi
     if command -v nc >/dev/null 2>&1; then
         # Most versions of nc report a refusal only with -v, and the one in Alpine needs -v twice. Minimal versions lack -v and -z.
-        said=$(nc -n -v -v -z -w 1 "$1" "$port" </dev/null 2>&1) && return 0
-        case $said in *option*) said=$(nc -w 1 "$1" "$port" </dev/null 2>&1 >/dev/null) && return 0 ;; esac
+        said=$(nc -n -v -v -z -w "$wait" "$1" "$port" </dev/null 2>&1) && return 0
+        case $said in *option*) said=$(nc -w "$wait" "$1" "$port" </dev/null 2>&1 >/dev/null) && return 0 ;; esac
         case $said in *refused*) return 0 ;; *) return 1 ;; esac
     fi
     if command -v python3 >/dev/null 2>&1; then
         python3 -c '
 import socket, sys
-try: socket.create_connection((sys.argv[1], int(sys.argv[2])), 1)
+try: socket.create_connection((sys.argv[1], int(sys.argv[2])), int(sys.argv[3]))
 except ConnectionRefusedError: pass
-except OSError: sys.exit(1)' "$1" "$port"
+except OSError: sys.exit(1)' "$1" "$port" "$wait"
         return
     fi
     if command -v perl >/dev/null 2>&1; then
         perl -MIO::Socket::IP -e '
-exit 0 if IO::Socket::IP->new(PeerHost => $ARGV[0], PeerPort => $ARGV[1], Timeout => 1);
-exit($!{ECONNREFUSED} ? 0 : 1)' "$1" "$port"
+exit 0 if IO::Socket::IP->new(PeerHost => $ARGV[0], PeerPort => $ARGV[1], Timeout => $ARGV[2]);
+exit($!{ECONNREFUSED} ? 0 : 1)' "$1" "$port" "$wait"
         return
     fi
-    ping -c 1 -W 1 "$1" >/dev/null 2>&1
+    ping -c 1 -W "$wait" "$1" >/dev/null 2>&1
 }
 pids=
 # The shell itself splits the ports at the commas, because the node may lack `tr`.
@@ -49,11 +49,17 @@ reached=1
 for pid in $pids; do wait "$pid" && reached=0; done
 exit $reached"#;
 
+/// Returns how long a probe waits for an answer on nodes with this slack. Verifying a cut takes that long, so it gets only a part.
+pub(super) fn wait(slack: Duration) -> Duration {
+    Duration::from_secs(1 + slack.as_secs().min(30) / 10)
+}
+
 /// Returns a probe that tries these ports at these addresses.
-pub(super) fn tcp(to: &[IpAddr], ports: &[u16]) -> Command {
+pub(super) fn tcp(to: &[IpAddr], ports: &[u16], wait: Duration) -> Command {
+    let script = format!("wait={}{SCRIPT}", wait.as_secs());
     let ports: Vec<String> = ports.iter().map(ToString::to_string).collect();
     let to = to.iter().map(ToString::to_string);
-    Command::script(SCRIPT, std::iter::once(ports.join(",")).chain(to))
+    Command::script(&script, std::iter::once(ports.join(",")).chain(to))
         .idempotent()
         .deadline(Duration::from_secs(5))
 }
@@ -78,11 +84,8 @@ done >/dev/null 2>&1
 wait
 exit 0"#;
 
-/// Returns a command that sends packets of this protocol to these addresses.
+/// Returns a command that sends UDP or ICMP packets to these addresses.
 pub(super) fn send(to: &[IpAddr], by: Protocol, port: u16) -> Command {
-    if by == Protocol::Tcp {
-        return tcp(to, &[port]);
-    }
     let words = [by.word().to_owned(), port.to_string()];
     let to = to.iter().map(ToString::to_string);
     Command::script(SEND, words.into_iter().chain(to))

@@ -19,6 +19,9 @@ pub struct Covered {
     pub workloads: BTreeSet<String>,
     /// Each kind of fault, with whether it can be injected on these nodes.
     pub kinds: BTreeMap<String, bool>,
+    /// The reason for each kind of fault that cannot be injected.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub refused: BTreeMap<String, String>,
     /// The number of calls.
     pub calls: u64,
     /// The number of verified faults of each kind.
@@ -36,6 +39,7 @@ impl Covered {
         for (kind, is_possible) in &other.kinds {
             *self.kinds.entry(kind.clone()).or_default() |= is_possible;
         }
+        self.refused.extend(other.refused.clone());
         self.calls += other.calls;
         self.states += other.states;
         self.exhausted.extend(other.exhausted.iter().cloned());
@@ -94,21 +98,32 @@ impl Hunt {
             named("workloads: ", tried.difference(&judged), ""),
             named("faults: ", injected.difference(&verified), ""),
         ];
-        let impossible = covered.kinds.keys().filter(|kind| !kinds.contains(kind));
-        let impossible = [named("faults: ", impossible, "")];
+        let mut impossible = BTreeMap::<_, Vec<_>>::new();
+        for kind in covered.kinds.keys().filter(|kind| !kinds.contains(kind)) {
+            let alike = impossible.entry(covered.refused.get(kind)).or_default();
+            alike.push(kind);
+        }
+        // Records of earlier releases have no reasons.
+        let impossible = impossible.into_iter().map(|(why, kinds)| match why {
+            Some(why) => [named("", kinds, &format!(": {why}"))],
+            None => [named("faults: ", kinds, "")],
+        });
+        let impossible = Vec::from_iter(impossible);
         let exhausted = [named("the crash states of ", &covered.exhausted, "")];
         let lines = [
             ("covered", &done[..]),
             ("exhausted", &exhausted[..]),
             ("no verdict on", &in_vain[..]),
             ("never tried", &never[..]),
-            ("not possible", &impossible[..]),
         ];
         let line = |(label, parts): (&'static str, &[String])| {
             let parts = Vec::from_iter(parts.iter().filter(|it| !it.is_empty()).cloned());
             (!parts.is_empty()).then(|| (label, inert(&parts.join(" · "), PROSE)))
         };
-        lines.into_iter().filter_map(line).collect()
+        let impossible = impossible.iter().map(|it| ("not possible", &it[..]));
+        (lines.into_iter().chain(impossible))
+            .filter_map(line)
+            .collect()
     }
 }
 
@@ -139,7 +154,7 @@ mod tests {
             kinds: [kind.to_owned()].into(),
             run: None,
         };
-        let kinds = ["kill", "pause", "disk", "power"];
+        let kinds = ["kill", "pause", "disk", "power", "upgrade"];
         let mut hunt = Hunt {
             clusters: vec![
                 cluster("bank", "kill", Ending::Pass),
@@ -151,7 +166,10 @@ mod tests {
         assert!(hunt.coverage(&map).is_empty());
         hunt.covered = Some(Covered {
             workloads: ["bank", "queue", "log"].map(String::from).into(),
-            kinds: kinds.map(|it| (it.to_owned(), it != "power")).into(),
+            kinds: kinds
+                .map(|it| (it.to_owned(), it != "power" && it != "upgrade"))
+                .into(),
+            refused: [("power".to_owned(), "n1 is not a lab node".to_owned())].into(),
             calls: 1200,
             strikes: [("kill".to_owned(), 2)].into(),
             states: 884,
@@ -165,7 +183,8 @@ mod tests {
                 "exhausted  the crash states of bank on 1 with kill",
                 "no verdict on  workloads: queue · faults: pause",
                 "never tried  workloads: log · faults: disk · 1 of 1 file operation",
-                "not possible  faults: power",
+                "not possible  faults: upgrade",
+                "not possible  power: n1 is not a lab node",
             ]
         );
     }

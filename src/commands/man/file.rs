@@ -97,6 +97,14 @@ const WITHOUT_DEFAULT: &[(&str, &str)] = &[
         "cluster.supervised.log",
         "the server's log file; default: the unit's journal",
     ),
+    (
+        "cluster.addresses",
+        "further addresses of nodes, which faults of the network then cover too: { n1: [10.1.0.1] }",
+    ),
+    (
+        "cluster.boot",
+        "how long a host may take to boot after the fault power; default: 2m",
+    ),
     ("cluster.ssh.user", "user to log in as"),
     ("cluster.ssh.key", "private key for logging in"),
     (
@@ -112,6 +120,10 @@ const WITHOUT_DEFAULT: &[(&str, &str)] = &[
         "password for sudo, as ${env:NAME} or ${file:PATH}",
     ),
     ("cluster.ssh.known_hosts", "file of trusted host keys"),
+    (
+        "cluster.ssh.slack",
+        "time that every limit on the hosts gets in addition; default: it follows the measured round trip",
+    ),
     (
         "fault_sets",
         "named sets of faults, for use in cases: { rough: [partition, kill] }",

@@ -228,6 +228,8 @@ impl Swarm {
         ground.workloads = workloads.cloned().collect();
         let possible = |kind: &Kind| (kind.word().to_owned(), self.survey.faults.contains(kind));
         ground.kinds = Kind::ALL.iter().map(possible).collect();
+        let reason = |(kind, why): (&Kind, &String)| (kind.word().to_owned(), why.clone());
+        ground.refused = self.survey.refused.iter().map(reason).collect();
         ground
     }
 

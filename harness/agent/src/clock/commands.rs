@@ -18,7 +18,7 @@ use std::{
 use super::{
     ERROR,
     keeper::{Asked, Done, Home, Strobe, keep},
-    library,
+    library, machine,
     measure::measure,
     mend::{dismiss, held, mend},
     skew::{MOST_MILLISECONDS, MOST_PPM, now},
@@ -59,6 +59,9 @@ fn perform(args: &[OsString]) -> Result<String, String> {
     let (command, rest) = args.split_first().ok_or("clock: a command is missing")?;
     if command == "library" {
         return library::perform(rest);
+    }
+    if command == "boot" {
+        return machine::perform(rest);
     }
     let options = Options::parse(rest)?;
     match command.to_str() {

@@ -7,6 +7,7 @@
 //! read  [--name N] (--pid-file FILE | --pid PID)…
 //! check
 //! library …
+//! boot [NANOSECONDS]
 //! ```
 //!
 //! With `--strobe-to`, the clocks switch back and forth between two offsets. This is called a *strobe*.
@@ -24,6 +25,7 @@
 //! - `check` finds out whether clocks can be changed on this machine, by trying to change the clock of its own child process.
 //! - `library` skews clocks on machines where the vDSO cannot be changed. It affects a process only if the process was started
 //!   with libfaketime ([`library`]).
+//! - `boot` alone reads and sets the clock of the whole machine ([`machine`]).
 //!
 //! # How exact it is
 //! The replacement code adds an offset in whole nanoseconds, and a drift with a resolution of 2⁻³². Once the keeper has changed a
@@ -43,6 +45,7 @@ mod commands;
 mod freeze;
 mod keeper;
 mod library;
+mod machine;
 mod measure;
 mod mend;
 mod shared;

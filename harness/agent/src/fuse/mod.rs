@@ -67,6 +67,9 @@ struct Options {
     /// After each `lose --mark`, copy up to so many bytes of the directory for the command `remains`.
     #[arg(long, default_value_t)]
     keep: u64,
+    /// The node has booted since the last mount: go on with the image and the copies of that mount.
+    #[arg(long)]
+    again: bool,
 }
 
 #[derive(Debug, Subcommand)]

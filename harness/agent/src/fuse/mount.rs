@@ -22,6 +22,8 @@ use super::{
 const HOME: &str = "/run/schism";
 /// The folder for what is too large for memory: images, and copies of data directories.
 const STORE: &str = "/var/lib/schism-disks";
+/// The file with the name of a mount's owner.
+const OWNER: &str = "owner";
 /// The name of the FUSE filesystem in the list of mounts.
 pub(super) const SOURCE: &str = "schism-fuse";
 /// The longest time to wait for a new mount to answer requests.
@@ -86,7 +88,7 @@ impl Place {
         self.home.join("log")
     }
     fn owner(&self) -> PathBuf {
-        self.home.join("owner")
+        self.home.join(OWNER)
     }
 
     /// Returns the file that has the name of the last power failure whose effect was seen.
@@ -176,7 +178,9 @@ pub(super) fn mount(dir: &Path, options: &Options, owner: &str) -> Result<(), Er
     if place.mounts()? > 0 && is_alive() {
         return Ok(());
     }
-    unmount_at(&place)?;
+    if !options.again {
+        unmount_at(&place)?;
+    }
     for made in [&place.dir, &place.home] {
         std::fs::create_dir_all(made).map_err(io_error(made.display().to_string()))?;
     }
@@ -187,14 +191,24 @@ pub(super) fn mount(dir: &Path, options: &Options, owner: &str) -> Result<(), Er
         std::fs::write(&file, text).map_err(io_error(file.display().to_string()))?;
     }
     if let Some(kind) = options.real
-        && let Err(why) = Real::make(kind, &place.made_store()?, &place.dir)
+        && place.real().is_none()
     {
-        unmount_at(&place)?;
-        return Err(Error::Refused(why.to_string()));
+        let store = place.made_store()?;
+        if let Some(kept) = Real::find(&store, &place.dir) {
+            kept.mount()
+                .map_err(io_error("cannot mount the image again"))?;
+        } else if let Err(why) = std::fs::write(store.join(OWNER), owner)
+            .and_then(|()| Real::make(kind, &store, &place.dir))
+        {
+            unmount_at(&place)?;
+            return Err(Error::Refused(why.to_string()));
+        }
     }
     if options.bare {
         return Ok(());
     }
+    // A socket that a dead daemon has left would be in the way.
+    let _ = std::fs::remove_file(place.socket());
     let log = File::create(place.log()).map_err(io_error(format!("{}", place.log().display())))?;
     let program =
         std::env::current_exe().map_err(io_error("cannot find the path of this program"))?;
@@ -229,11 +243,12 @@ pub(super) fn mount(dir: &Path, options: &Options, owner: &str) -> Result<(), Er
     }
 }
 
-/// Returns whether the filesystem is mounted over a directory and has this owner. Its daemon may be dead.
+/// Returns whether the filesystem is mounted over a directory and has this owner. Its daemon may be dead, and after a reboot only its
+/// image may be left.
 pub(super) fn mounted(dir: &Path, owner: &str) -> Result<bool, Error> {
     let place = Place::of(dir)?;
-    let theirs = std::fs::read_to_string(place.owner()).is_ok_and(|o| o == owner);
-    Ok(theirs && place.mounts()? > 0)
+    let names = |file: PathBuf| std::fs::read_to_string(file).is_ok_and(|it| it == owner);
+    Ok(names(place.store().join(OWNER)) || names(place.owner()) && place.mounts()? > 0)
 }
 
 /// Unmounts the filesystem over a directory. If its daemon is alive, unsynced data is first written to the disk, as in an

@@ -131,7 +131,7 @@ impl Real {
     }
 
     /// Mounts the image with the filesystem's default options. The loop device is freed when the mount ends, however it ends.
-    fn mount(&self) -> io::Result<()> {
+    pub(super) fn mount(&self) -> io::Result<()> {
         let image = File::options().read(true).write(true).open(&self.image)?;
         let device = attach(&image)
             .map_err(|e| io::Error::other(format!("cannot get a loop device: {e}")))?;

@@ -16,7 +16,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Command, ENDED_AT_ONCE, Error, Local, Node, Output, Remote, RemoteExt, quote};
+use crate::{Command, ENDED_AT_ONCE, Error, Local, Node, Output, Parcel, Remote, RemoteExt, quote};
 
 const ENGINE: &str = include_str!("engine.sh");
 
@@ -345,6 +345,22 @@ impl Remote for Container {
 
     fn container(&self) -> Option<&Container> {
         Some(self)
+    }
+
+    fn deliver(&self, parcel: &Parcel, to: &str, mode: u32) -> Result<(), Error> {
+        self.machine().deliver(parcel, to, mode)
+    }
+
+    fn slack(&self) -> Duration {
+        self.machine().slack()
+    }
+
+    fn open_sessions(&self, commands: usize) {
+        self.machine().open_sessions(commands);
+    }
+
+    fn apart(&self) -> Option<Arc<dyn Remote>> {
+        self.machine().apart()
     }
 }
 

@@ -61,6 +61,7 @@ pub struct Endpoint {
     pub(super) host_keys: HostKeys,
     pub(super) sudo_password: Option<Password>,
     pub(super) patience: Duration,
+    pub(super) slack: Option<Duration>,
     pub(super) key_name: Option<String>,
     pub(super) proxy: Option<Vec<String>>,
 }
@@ -78,6 +79,7 @@ impl Endpoint {
             host_keys,
             sudo_password: None,
             patience: Duration::from_secs(10),
+            slack: None,
             key_name: None,
             proxy: None,
         }
@@ -100,6 +102,11 @@ impl Endpoint {
     /// Sets the total time allowed for connecting and logging in. An open session gets the same time to accept a new command.
     pub fn patience(mut self, patience: Duration) -> Self {
         self.patience = patience;
+        self
+    }
+    /// Sets the time that every limit gets in addition: see [`Remote::slack`](crate::Remote::slack). With `None`, it is measured.
+    pub fn slack(mut self, slack: Option<Duration>) -> Self {
+        self.slack = slack;
         self
     }
     /// Sets the name under which `known_hosts` lists the host's key, if that name is not the host's address.

@@ -1,5 +1,7 @@
 //! A stub that replaces the SSH session if schism is built without SSH. Opening a session always fails.
 
+use std::time::Duration;
+
 use super::{Endpoint, broken::Broken};
 use crate::{Command, Error, Output};
 
@@ -14,7 +16,12 @@ impl Session {
     }
 
     /// Does nothing. It is never called, because there are no sessions.
-    pub(super) fn exec(&self, _: &str, _: &[u8], _: &Command) -> Result<Output, Broken> {
+    pub(super) fn exec(
+        &self,
+        _: (&str, &[u8]),
+        _: &Command,
+        _: Duration,
+    ) -> Result<Output, Broken> {
         match *self {}
     }
 }

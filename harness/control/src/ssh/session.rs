@@ -31,7 +31,6 @@ pub(super) struct Session {
     inner: ssh2::Session,
     socket: TcpStream,
     node: String,
-    patience: Duration,
     /// The process of the proxy command, if the server is reached through one. The process ends when the session is dropped.
     _proxy: Option<Proxy>,
 }
@@ -45,10 +44,13 @@ impl Drop for Session {
 }
 
 impl Session {
-    /// Connects, checks the host key, and logs in. All of this together may take as long as the `patience` of the endpoint.
+    /// Connects, checks the host key, and logs in. All of this together may take as long as the `patience` of the endpoint, and
+    /// longer if the server was slow to greet.
     pub(super) fn open(to: &Endpoint) -> Result<Self, Error> {
-        let until = Instant::now() + to.patience;
+        let began = Instant::now();
+        let until = began + to.patience;
         let (socket, proxy) = socket::connect(to, until).map_err(|e| to.unreachable(e))?;
+        let until = until + super::slack_for(began.elapsed());
         let mut inner = ssh2::Session::new().map_err(|e| to.unreachable(e.message().to_owned()))?;
         let trusted = Trusted::read(&inner, to)?;
         trusted
@@ -67,20 +69,19 @@ impl Session {
             inner,
             socket,
             node: to.node.name.clone(),
-            patience: to.patience,
             _proxy: proxy,
         })
     }
 
-    /// Runs a command line on the node, and waits for the command to end.
+    /// Runs a command line on the node, and waits for the command to end. The server has the time `patience` to accept it.
     pub(super) fn exec(
         &self,
-        line: &str,
-        input: &[u8],
+        (line, input): (&str, &[u8]),
         command: &Command,
+        patience: Duration,
     ) -> Result<Output, Broken> {
         // The command is not sent yet. If the session died while it was idle, opening the channel fails.
-        let opening = Instant::now() + self.patience;
+        let opening = Instant::now() + patience;
         let mut channel = self
             .wait(opening, || self.inner.channel_session())
             .map_err(|e| self.lost(true, &e))?;

@@ -191,7 +191,7 @@ impl Fault for WrongClock {
             actions.push(match (own, &deed) {
                 (Some(clocks), Deed::Jump(milliseconds)) => told(clocks, node, *milliseconds),
                 (None, Deed::Jump(milliseconds)) if self.machine => {
-                    machine::set(node, *milliseconds)
+                    machine::set(node, view.helper(node)?, *milliseconds)
                 }
                 _ if with_library => library::set(view, node, &deed)?,
                 _ => rewritten(view, node, &deed, seed)?,

@@ -1,9 +1,14 @@
-# Corrects the machine's clock after set.sh has shifted it, and starts the time synchronization services that set.sh stopped. The
-# correct time is the uptime plus the boot time that set.sh saved. If set.sh changed nothing, this script does nothing.
-# now.sh runs first, and defines `up`, `set_clock` and $file. That file holds the boot time, and then one service per line.
+# Corrects the clock that set.sh has shifted, and starts the time services that it has stopped. now.sh runs first.
 [ -e "$file" ] || exit 0
-read -r base <"$file"
-set_clock $((base + $(up))) || exit 1
-sed 1d "$file" | while read -r daemon; do systemctl start "$daemon"; done
-rm -f "$file" && rmdir "${file%/*}" 2>/dev/null
-true
+if read -r right services <"$file"; then
+  boot "$right" >/dev/null || exit 1
+  # shellcheck disable=SC2086 # These are several names.
+  if [ -n "$services" ]; then
+    # After several starts in a short time, systemd refuses the next.
+    systemctl reset-failed $services 2>/dev/null
+    systemctl start $services || exit 1
+  fi
+fi
+rm -f "$file"
+rmdir "${file%/*}" 2>/dev/null
+exit 0

@@ -1,7 +1,7 @@
 //! Finds out how each node can shape packets, and measures the round-trip times between the nodes. A node shapes packets either
 //! with the kernel's netem (`tc`) or with the *delayer*. The delayer is schism's own tool, and is based on NFQUEUE.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 
 use control::{Cluster, Command};
 
@@ -21,9 +21,11 @@ pub(crate) fn detect(
     if !refused.is_empty() {
         return Err(refused);
     }
-    let found = means(cluster)?;
+    let containers = Containers::of(cluster);
+    let all = (cluster.nodes().iter()).flat_map(|node| containers.all(node, &addresses));
+    let found = means(cluster, all)?;
     let mut shaper = Shaper::new(found.means, found.delayer, addresses, BTreeMap::new());
-    shaper.containers = Containers::of(cluster);
+    shaper.containers = containers;
     shaper.round_trips = round_trips(cluster, helper, &shaper)?;
     Ok(match found.doubles {
         true => shaper,
@@ -41,13 +43,16 @@ struct Found {
     doubles: bool,
 }
 
-fn means(cluster: &Cluster) -> Result<Found, Vec<NoFilter>> {
+fn means(
+    cluster: &Cluster,
+    addresses: impl Iterator<Item = IpAddr>,
+) -> Result<Found, Vec<NoFilter>> {
     let script = format!(
-        "{}{}\nlook_netem\nlook_delayer",
+        "{}{}\nlook_netem \"$@\"\nlook_delayer",
         Means::LOOK_NETEM,
         Means::LOOK_DELAYER
     );
-    let look = Command::script::<&str>(&script, [])
+    let look = Command::script(&script, addresses.map(|it| it.to_string()))
         .root()
         .idempotent()
         .deadline(Duration::from_secs(20));
@@ -74,8 +79,8 @@ fn means(cluster: &Cluster) -> Result<Found, Vec<NoFilter>> {
         if !has_netem && no_delayer != "yes" {
             refused.push(NoFilter {
                 node: node.name.clone(),
-                why: format!("it has neither netem ({no_netem}) nor NFQUEUE ({no_delayer})"),
-                instead: "use a kernel with NET_SCH_NETEM, or with NETFILTER_XT_TARGET_NFQUEUE and iptables"
+                why: format!("it can use neither netem ({no_netem}) nor NFQUEUE ({no_delayer})"),
+                instead: "install iptables, on a kernel with NETFILTER_XT_TARGET_NFQUEUE; or use a kernel with NET_SCH_NETEM and IFB"
                     .into(),
             });
         }

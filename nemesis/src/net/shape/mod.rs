@@ -128,14 +128,15 @@ impl Shaper {
 
     /// Returns the address to ping when measuring the link to a node.
     pub(crate) fn address(&self, node: &Node) -> Option<IpAddr> {
-        self.addresses_of(node).first().copied()
+        self.containers
+            .named(node, &self.addresses)
+            .first()
+            .copied()
     }
 
-    fn addresses_of(&self, node: &Node) -> Vec<IpAddr> {
-        match self.containers.get(node) {
-            Some(container) => container.addresses(),
-            None => self.addresses.of(&node.address).to_vec(),
-        }
+    /// Returns all addresses of a node.
+    pub(crate) fn addresses_of(&self, node: &Node) -> Vec<IpAddr> {
+        self.containers.all(node, &self.addresses)
     }
 
     /// Returns a command that runs in the network of a node.
@@ -238,12 +239,12 @@ mod tests {
             deed.apply.argv[4..],
             [
                 "/run/schism/packets/f3-n1.tc",
-                "5c03",
+                "schism-f3",
                 "10.0.0.2,fd00::2 netem limit 100000 delay 40000us",
                 "10.0.0.3,fd00::3 netem limit 100000 delay 70000us",
             ]
         );
-        assert_eq!(deed.undo.argv[4..], ["/run/schism/packets/f3-n1.tc"]);
+        assert_eq!(deed.undo.argv[4..], deed.apply.argv[4..6]);
         assert!(deed.undo.root && deed.undo.idempotent);
     }
 

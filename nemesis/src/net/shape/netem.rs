@@ -1,99 +1,87 @@
-//! Shapes packets with tc netem, at the sender. The network device that leads to the other nodes (the peers) gets an `htb` qdisc
-//! at its root. Under this qdisc, each peer gets a class with a `netem`. Filters direct the packets for a peer to that peer's
-//! class. All other packets bypass the classes. (Other tools use a `prio` qdisc, which has only sixteen bands and also reorders
-//! the packets that should be left alone.)
+//! Shapes packets with tc netem, at the sender, without touching the qdiscs of the node's devices: `tc` cannot read back a qdisc
+//! in a form that restores it.
 //!
-//! A device is only changed if its old qdisc can be restored. The old qdisc must be either the kernel's default (a root qdisc
-//! with the handle 0), or a single qdisc without classes, which can be recreated from the output of `tc`. Anything else is
-//! refused.
+//! Filters on the devices that lead to the other nodes (the peers) send the packets for a peer through an `ifb` device of the fault.
+//! There, each peer has an `htb` class with a `netem`. The packets then go on to the device's own qdisc. (Other tools use a `prio`
+//! qdisc, which has only sixteen bands.)
 
 use control::Command;
 
 use super::{Means, Treated};
 
-/// Defines `off`, which removes our root qdiscs and restores the old ones from the files `$state.DEVICE`.
+/// Defines `off`, which removes our filters from each device that has a file `$state.DEVICE`, and then the `ifb` device `$through`.
+/// The file says `ours` if the `clsact` qdisc, on which filters hang, was added for them. The filters have the priorities 23556 and 23558.
 const OFF: &str = r#"
-state=$1
+state=$1 through=$2
 off() {
     for file in "$state".*; do
         [ -e "$file" ] || continue
         dev=${file#"$state".}
-        { read -r handle; read -r old; } <"$file"
-        if tc qdisc show dev "$dev" 2>/dev/null | grep -q "^qdisc htb $handle: root "; then
-            tc qdisc del dev "$dev" root || return 1
-        fi
-        if [ -n "$old" ] && tc qdisc show dev "$dev" 2>/dev/null | grep -q "^qdisc [^ ]* 0: root"; then
-            tc qdisc add dev "$dev" root $old || return 1
-        fi
+        for priority in 23556 23558; do tc filter del dev "$dev" egress prio $priority 2>/dev/null; done
+        filters=$(tc filter show dev "$dev" egress 2>/dev/null; tc filter show dev "$dev" ingress 2>/dev/null)
+        case $filters in
+            *"$through"*) echo "cannot remove the filters from $dev" >&2; return 1 ;;
+            '') ! grep -q ours "$file" || tc qdisc del dev "$dev" clsact 2>/dev/null ;;
+        esac
         rm -f "$file"
     done
+    if ip link show dev "$through" >/dev/null 2>&1; then ip link del "$through" || return 1; fi
     rmdir "${state%/*}" /run/schism 2>/dev/null
     return 0
 }
 "#;
 
-/// Adds a netem qdisc for each peer. `$1` is the path prefix of the state files, and `$2` is the handle of the root qdisc. Each
-/// further argument describes one peer: its comma-separated addresses, a space, and the effects.
+/// Adds a netem qdisc for each peer. Each argument after the second describes one peer: its comma-separated addresses, a space,
+/// and the effects. Only the first address needs a route.
 const ON: &str = r#"
-handle=$2
+fail() { off; exit 1; }
 off || exit 1
 shift 2
-mkdir -p "${state%/*}" || exit 1
+mkdir -p "${state%/*}" && ip link add "$through" up type ifb && tc qdisc add dev "$through" root handle 1: htb || fail
 minor=0
 for effect; do
     minor=$((minor + 1))
-    class=$handle:$(printf %x $minor)
+    class=1:$(printf %x $minor)
     peers=${effect%% *} does=${effect#* }
+    tc class add dev "$through" parent 1: classid $class htb rate 32gbit quantum 60000 &&
+        tc qdisc add dev "$through" parent $class $does || fail
     for to in $(printf '%s' "$peers" | tr , ' '); do
-        dev=$(ip -o route get "$to" 2>/dev/null | sed -n 's/.* dev \([^ ]*\).*/\1/p')
-        [ -n "$dev" ] || { echo "there is no route to $to" >&2; off; exit 1; }
+        dev=$(ip -o route get "$to" 2>/dev/null)
+        case $dev in
+            *" dev "*) dev=${dev#* dev } dev=${dev%% *} ;;
+            *) [ "$to" != "${peers%%,*}" ] && continue; echo "there is no route to $to" >&2; fail ;;
+        esac
         if [ ! -e "$state.$dev" ]; then
-            root=$(tc qdisc show dev "$dev" | sed -n 's/^qdisc \([^ ]*\) \([0-9a-f]*\): root refcnt [0-9]* *\(.*\)/\2 \1 \3/p')
-            [ -n "$root" ] || root=$(tc qdisc show dev "$dev" | sed -n 's/^qdisc \([^ ]*\) \([0-9a-f]*\): root *\(.*\)/\2 \1 \3/p')
-            number=${root%% *}
-            case $number in
-                0) old= ;;
-                5c??) echo "$dev is under another packet fault" >&2; off; exit 1 ;;
-                *)
-                    [ -z "$(tc class show dev "$dev")" ] && [ "$(tc qdisc show dev "$dev" | grep -vc ' ingress \| clsact ')" = 1 ] ||
-                        { echo "$dev has traffic control of its own (${root#* }), which could not be restored afterwards" >&2; off; exit 1; }
-                    # tc shows the limit with a unit, but does not accept the unit in a command.
-                    old="handle $number: $(printf '%s' "${root#* }" | sed 's/\(limit [0-9]*\)[pb]/\1/')" ;;
-            esac
-            printf '%s\n%s\n' "$handle" "$old" >"$state.$dev" || exit 1
-            [ -z "$old" ] || tc qdisc del dev "$dev" root || { off; exit 1; }
-            tc qdisc add dev "$dev" root handle $handle: htb || { off; exit 1; }
-        fi
-        # Several addresses of a peer share its class, if one device leads to all of them.
-        if ! tc qdisc show dev "$dev" | grep -q " parent $class "; then
-            tc class add dev "$dev" parent $handle: classid $class htb rate 32gbit quantum 60000 || { off; exit 1; }
-            tc qdisc add dev "$dev" parent $class $does || { off; exit 1; }
+            case $(tc filter show dev "$dev" egress) in *" pref 2355"[68]" "*) echo "$dev is under another packet fault" >&2; fail ;; esac
+            case $(tc qdisc show dev "$dev") in
+                *"qdisc clsact "*) : >"$state.$dev" ;;
+                *) echo ours >"$state.$dev" && tc qdisc add dev "$dev" clsact ;;
+            esac || fail
         fi
         case $to in
-            *:*) tc filter add dev "$dev" parent $handle: protocol ipv6 prio 6 u32 match ip6 dst "$to/128" flowid $class ;;
-            *) tc filter add dev "$dev" parent $handle: protocol ip prio 4 u32 match ip dst "$to/32" flowid $class ;;
-        esac || { off; exit 1; }
+            *:*) filter="protocol ipv6 prio 23558 u32 match ip6 dst $to/128" ;;
+            *) filter="protocol ip prio 23556 u32 match ip dst $to/32" ;;
+        esac
+        tc filter add dev "$through" parent 1: $filter flowid $class &&
+            tc filter add dev "$dev" egress $filter action mirred egress redirect dev "$through" || fail
     done
 done"#;
 
 const STATE: &str = r#"
-seen=
+state=$1 through=$2 seen=
 for file in "$state".*; do
     [ -e "$file" ] || continue
     dev=${file#"$state".}
-    read -r handle <"$file"
-    if tc qdisc show dev "$dev" | grep -q "^qdisc htb $handle: root "; then seen=1; else echo "$dev has lost its qdisc"; exit; fi
+    case $(tc filter show dev "$dev" egress) in *"$through"*) seen=1 ;; *) echo "$dev has lost its filters"; exit ;; esac
 done
 if [ -n "$seen" ]; then echo "in force"; else echo gone; fi"#;
 
-fn state_file(fault: &str, node: &str) -> String {
-    format!("/run/schism/packets/{fault}-{node}.tc")
-}
-
-/// Returns the handle of a fault's qdisc, from 5c00 to 5cff.
-fn handle(fault: &str) -> String {
-    let number: u32 = fault.trim_start_matches('f').parse().unwrap_or_default();
-    format!("5c{:02x}", number % 256)
+/// Returns the first arguments of all scripts: the path prefix of the state files, and the name of the `ifb` device.
+fn words(fault: &str, node: &str) -> [String; 2] {
+    [
+        format!("/run/schism/packets/{fault}-{node}.tc"),
+        format!("schism-{fault}"),
+    ]
 }
 
 /// Returns the command that applies effects such as delay or loss to the packets that a node sends to other nodes.
@@ -102,20 +90,20 @@ pub(super) fn apply(fault: &str, node: &str, treated: &[Treated]) -> Command {
         let to: Vec<_> = peers.iter().map(ToString::to_string).collect();
         format!("{} {}", to.join(","), effect.netem())
     });
-    let fixed = [state_file(fault, node), handle(fault)];
+    let fixed = words(fault, node);
     Command::script(&format!("{OFF}{ON}"), fixed.into_iter().chain(effects))
         .root()
         .idempotent()
 }
 
 pub(super) fn undo(fault: &str, node: &str) -> Command {
-    Command::script(&format!("{OFF}off"), [state_file(fault, node)])
+    Command::script(&format!("{OFF}off"), words(fault, node))
         .root()
         .idempotent()
 }
 
 pub(super) fn state(fault: &str, node: &str) -> Command {
-    Command::script(&format!("state=$1\n{STATE}"), [state_file(fault, node)])
+    Command::script(STATE, words(fault, node))
         .root()
         .idempotent()
 }
@@ -123,16 +111,24 @@ pub(super) fn state(fault: &str, node: &str) -> Command {
 impl Means {
     /// Prints `yes` if the kernel has netem. Prints `single` if the kernel has netem, but refuses the effect `duplicate` on a
     /// device that has more than one netem qdisc (as kernels since 2025 do). If netem cannot be used, prints the reason. The check
-    /// runs on a temporary device that carries no traffic.
+    /// runs on a temporary device that carries no traffic. The arguments are the addresses of the other nodes.
     pub(super) const LOOK_NETEM: &str = r#"
 look_netem() {
     command -v tc >/dev/null 2>&1 && command -v ip >/dev/null 2>&1 || { echo "no tc"; return; }
+    for to; do
+        dev=$(ip -o route get "$to" 2>/dev/null | sed -n 's/.* dev \([^ ]*\).*/\1/p')
+        case $([ -z "$dev" ] || tc qdisc show dev "$dev") in
+            *"qdisc ingress "*) echo "$dev has an ingress qdisc, which leaves no room for filters of outgoing packets"; return ;;
+        esac
+    done
     dev=schismprobe
     ip link del $dev 2>/dev/null
-    ip link add $dev type dummy 2>/dev/null || ip link add $dev type veth peer name ${dev}2 2>/dev/null ||
-        { echo "cannot create a device to test netem on"; return; }
+    # By default, the module makes two devices of its own.
+    modprobe ifb numifbs=0 2>/dev/null
+    ip link add $dev type ifb 2>/dev/null || { echo "the kernel has no ifb devices"; return; }
     said=$({ tc qdisc add dev $dev root handle 1: htb && tc class add dev $dev parent 1: classid 1:1 htb rate 1gbit &&
-        tc qdisc add dev $dev parent 1:1 netem delay 1ms; } 2>&1)
+        tc qdisc add dev $dev parent 1:1 netem delay 1ms && tc qdisc add dev $dev clsact &&
+        tc filter add dev $dev egress u32 match u32 0 0 action mirred egress redirect dev $dev; } 2>&1)
     ok=$?
     { tc class add dev $dev parent 1: classid 1:2 htb rate 1gbit &&
         tc qdisc add dev $dev parent 1:2 netem duplicate 1%; } >/dev/null 2>&1
@@ -150,7 +146,7 @@ mod tests {
     /// Runs the check for netem with a fake `tc`, whose shell script is `answers`.
     fn looked(answers: &str) -> String {
         let dir = tempfile::tempdir().unwrap();
-        for (program, script) in [("tc", answers), ("ip", "exit 0")] {
+        for (program, script) in [("tc", answers), ("ip", "exit 0"), ("modprobe", "exit 0")] {
             let path = dir.path().join(program);
             std::fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
             let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);

@@ -1,0 +1,150 @@
+"""Each fault that hosts allow has its effect on a guest, as the guest's own tools see it, and then no longer."""
+
+import json
+import re
+
+import pytest
+from rig import ask, await_boot, clock_error, eventually, on, sequence, start
+
+DATA = "/var/lib/schism-etcd/data"
+TOOLS = rf"""
+data={DATA}
+pid() {{ pgrep -x etcd; }}
+get() {{ timeout 3 bash -c "exec 3<>/dev/tcp/db2/2379; printf 'GET $1 HTTP/1.0\r\n\r\n' >&3; cat <&3"; }}
+ahead() {{ echo $(($(date -d "$(get /version | sed -n 's/^Date: //p')" +%s) - $(date +%s))); }}
+lost() {{ ! ping -nq -c 1 -W 2 "$1"; }}
+slow() {{ ping -nq -c 3 -i 0.2 "$1" | grep -E '= ([3-9][0-9]{{2}}|[0-9]{{4}})\.'; }}
+status() {{ etcdctl --endpoints db2:2379 endpoint status; }}
+leader() {{ etcdctl --endpoints db2:2379 -w fields endpoint status | grep '"Leader"'; }}
+changed() {{ now=$("$@") && [ "$now" != "$(cat /run/was)" ]; }}
+"""
+
+# For each kind of fault: its options, a script that succeeds on db2 while it is in force, and one that runs there before.
+# A fault with the third script leaves its effect behind.
+EFFECTS = {
+    "partition": ({}, "lost 10.77.0.11 && lost 10.77.1.11 && lost fd77:1::11"),
+    "packets": ({"delay": "200ms"}, "slow 10.77.1.11 && slow fd77:1::11"),
+    "wan": ({"regions": ["here", "there"], "round-trips": {"here": {"there": "500ms"}}}, "slow 10.77.1.11"),
+    "kill": ({}, "! pid"),
+    "terminate": ({}, "! pid && grep 'received signal' /var/log/schism-etcd.log"),
+    "pause": ({}, "ps -o stat= -p $(pid) | grep T"),
+    "freeze": ({}, "grep -x 'frozen 1' /sys/fs/cgroup$(cut -d: -f3 /proc/$(pid)/cgroup)/cgroup.events && ! get /version"),
+    "crash-loop": ({}, "pid >>/run/was; [ $(sort -u /run/was | wc -l) -ge 3 ]", "pid >/run/was"),
+    "rolling-restart": ({}, "changed pid", "pid >/run/was"),
+    "clock": ({"how": "ahead", "by": "100s"}, "[ $(ahead) -gt 90 ]"),
+    "cpu": ({"threads": 3, "nice": 19}, "[ $(ps -eLo stat= | grep -c '^RN') -ge 3 ]"),
+    "memory": ({"megabytes": 300}, "ps -eo rss= | grep -E '^ *3[0-9]{5}$'"),
+    "descriptors": ({}, "grep -E 'Max open files +[0-9]{1,2} ' /proc/$(pid)/limits"),
+    "move-leader": ({"at": "one"}, "changed leader", "leader >/run/was"),
+    "maintenance": ({"chore": "defragment"}, "grep defragmented /var/log/schism-etcd.log", "true"),
+    "membership": ({}, "etcdctl --endpoints db1:2379 member list >/run/members && ! grep db2 /run/members"),
+    "upgrade": ({"how": "rolling"}, "readlink /proc/$(pid)/exe | grep /opt/next/", "true"),
+    "read-only": ({}, "! touch $data"),
+    "fill": ({"most": 4096}, "! fallocate -l 20M $data/spare; full=$?; rm -f $data/spare; exit $full"),
+    "corrupt": ({"ending": ".bait"}, "changed md5sum $data/x.bait", "head -c 65536 /dev/zero >$data/x.bait; md5sum $data/x.bait >/run/was"),
+    "disk": ({"how": "eio-sync", "path": "*.bait"}, "! dd if=/dev/zero of=$data/y.bait count=1 conv=fsync"),
+    "lose-unsynced": ({}, "! grep . $data/unsynced && grep . $data/synced", "echo a >$data/synced; sync $data/synced; echo b >$data/unsynced"),
+}
+POWER = {"power": {"at": "n2", "command": "cut-power"}}
+
+
+def fault(kind):
+    return {kind: ({} if kind == "wan" else {"at": "n2"}) | EFFECTS[kind][0]}
+
+
+def shows(kind):
+    return ask(2, TOOLS + EFFECTS[kind][1]).returncode == 0
+
+
+def see(run, number, kind):
+    """Checks the effect of a fault before, during and after it."""
+    first = EFFECTS[kind][2:]
+    for script in first:
+        on(2, TOOLS + script)
+    assert not shows(kind), f"{kind} shows too early"
+    run.step(number, "plan")
+    eventually(f"{kind} shows", 60, lambda: shows(kind))
+    run.step(number, "verify")
+    run.step(number, "heal-verify")
+    assert first or not shows(kind), f"{kind} still shows"
+
+
+GROUPS = {
+    "network": ["partition", "packets", "wan"],
+    "processes": ["kill", "terminate", "pause", "freeze", "crash-loop", "rolling-restart"],
+    "resources": ["clock", "cpu", "memory", "descriptors"],
+    "operations": ["move-leader", "maintenance", "upgrade", "membership"],
+    "files": ["corrupt", "read-only", "fill"],
+    "simulated-disk": ["disk", "lose-unsynced"],
+}
+
+
+def test_every_kind_of_fault_has_a_test(home):
+    assert start(home, "list", "faults", "--json").wait(60) == 0
+    listed = json.loads(re.search(r"\{.*\}", (home / "output").read_text(), re.DOTALL)[0])
+    assert {row["fault"] for row in listed["faults"]} == {"power", *(kind for group in GROUPS.values() for kind in group)}
+
+
+@pytest.mark.parametrize("group", GROUPS)
+def test_effects(schism, prepare, group):
+    config = sequence(*map(fault, GROUPS[group]))
+    if "upgrade" in GROUPS[group]:
+        prepare("install -D -t /opt/next /usr/bin/etcd /usr/bin/etcdctl", "rm -r /opt/next")
+        config["target"] = {"upgrade_to": "/opt/next"}
+    run = schism(config)
+    run.works()
+    for number, kind in enumerate(GROUPS[group]):
+        see(run, number, kind)
+    run.interrupt()
+
+
+def test_a_hosts_own_qdiscs_stay_as_they_are(schism, prepare):
+    own = "case $n in 1) q='fq maxrate 500mbit' ;; 2) q='fq_codel noecn' ;; 3) q='cake bandwidth 200mbit' ;; esac"
+    prepare(f"{own}; tc qdisc add dev eth0 root $q; tc qdisc add dev eth1 root pfifo_fast", "tc qdisc del dev eth0 root; tc qdisc del dev eth1 root")
+    run = schism(sequence(fault("packets")))
+    run.works()
+    see(run, 0, "packets")
+    run.interrupt()
+
+
+def test_a_qdisc_that_is_in_the_way_is_refused_beforehand(schism, prepare):
+    prepare("tc qdisc add dev eth1 ingress", "tc qdisc del dev eth1 ingress")
+    assert "eth1 has an ingress qdisc" in schism({"faults": "packets"}).ends(2)
+
+
+def test_machine_clocks_beside_chrony_timesyncd_and_nothing(schism, prepare):
+    prepare("[ $n = 1 ] || systemctl stop chrony; [ $n != 2 ] || systemctl start systemd-timesyncd", "systemctl stop systemd-timesyncd; systemctl start chrony")
+    # The time of the boot according to the wall clock, which only a step of the clock changes.
+    boots = lambda: [int(on(guest, "sed -n 's/^btime //p' /proc/stat")) for guest in (1, 2, 3)]  # noqa: E731
+    before = boots()
+    run = schism(sequence(*({"clock": {"at": "all", "machine": True, "how": how, "by": "300s"}} for how in ["ahead", "back"])))
+    for number, shift in enumerate([300, -300]):
+        run.step(number, "verify")
+        least, most = clock_error(2)
+        assert least - 5 < shift < most + 5
+        assert all(abs(now - was - shift) <= 1 for now, was in zip(boots(), before, strict=True))
+        run.step(number, "heal-verify")
+    run.interrupt()
+    assert all(abs(now - was) <= 1 for now, was in zip(boots(), before, strict=True))
+
+
+@pytest.mark.parametrize("filesystem", ["simulated", "ext4"])
+def test_after_a_reset_the_disk_is_mounted_again(schism, filesystem):
+    boot = on(2, "cat /proc/sys/kernel/random/boot_id")
+    config = sequence(POWER, fault("lose-unsynced"), lasting="3s")
+    run = schism(config | {"run": {"filesystem": filesystem}})
+    run.works()
+    on(2, f"echo kept >{DATA}/earlier; sync {DATA}/earlier {DATA}")
+    run.step(0, "verify")
+    await_boot(2)
+    assert on(2, "cat /proc/sys/kernel/random/boot_id") != boot
+    run.step(0, "heal-verify")
+    see(run, 1, "lose-unsynced")
+    assert on(2, f"cat {DATA}/earlier") == "kept"
+    run.interrupt()
+
+
+def test_a_power_command_that_fails_says_why(schism):
+    run = schism(sequence({"power": {"at": "n2", "command": "echo no BMC here >&2; exit 3"}}, lasting="1s"))
+    assert "exit status 3: no BMC here" in run.step(0, "verify", ok=False)
+    run.interrupt()
