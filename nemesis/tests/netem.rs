@@ -1,5 +1,5 @@
 //! Tests the `tc netem` commands of the fault `packets` on a device in a network namespace. Checks which packets the commands
-//! affect, and whether undoing the fault restores the device's old settings.
+//! affect, and that the device keeps its own settings.
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `tc` and `ping`.
 
@@ -22,7 +22,7 @@ mod nightly {
     /// get. Everything else uses the kernel's real traffic control.
     #[test]
     #[ignore = "needs root, nft, iptables, tc and ping"]
-    fn netem_affects_only_packets_to_the_chosen_peers_and_undo_restores_the_qdiscs() {
+    fn netem_affects_only_packets_to_the_chosen_peers_and_keeps_the_qdiscs() {
         let world = World::new(4, four);
         let bin = tempfile::tempdir().unwrap();
         let tc = bin.path().join("tc");
@@ -63,9 +63,9 @@ exec /usr/sbin/tc "$@"
         let Ask::On { command: state, .. } = &action.probe.ask else {
             panic!("the probe must be a command on a node");
         };
-        for own in [None, Some("handle 7: pfifo limit 77")] {
+        for own in [None, Some("root handle 7: htb default 1"), Some("clsact")] {
             if let Some(own) = own {
-                world.spaces[1].run(&format!("tc qdisc add dev eth0 root {own}"));
+                world.spaces[1].run(&format!("tc qdisc add dev eth0 {own}"));
             }
             eventually("the bridge forwards", || !lost(four(1)) && !lost(six(1)));
             let before = qdiscs();
@@ -93,19 +93,8 @@ exec /usr/sbin/tc "$@"
                 assert_eq!(world.run(2, state), "gone");
             }
             assert!(!lost(four(1)) && !lost(six(1)));
-            if own.is_some() {
-                world.spaces[1].run("tc qdisc del dev eth0 root");
-            }
+            let devices = world.run(2, &Command::new(["ip", "link"]));
+            assert!(!devices.contains("schism"), "{devices}");
         }
-        // The fault refuses a device whose qdisc has classes, because undoing the fault could not restore the classes.
-        world.spaces[1].run("tc qdisc add dev eth0 root handle 9: htb");
-        world.spaces[1].run("tc class add dev eth0 parent 9: classid 9:1 htb rate 1gbit");
-        let before = qdiscs();
-        let refused = world.exec(2, &with_shim(&action.apply));
-        assert!(
-            refused.complaint().contains("could not be restored"),
-            "{refused:?}"
-        );
-        assert_eq!(qdiscs(), before);
     }
 }

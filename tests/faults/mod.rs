@@ -26,6 +26,7 @@ mod overlaps;
 mod refusals;
 mod secrets;
 mod stories;
+mod strangers;
 mod supervised;
 use crate::support::root;
 #[path = "../../harness/agent/tests/fuse/space.rs"]

@@ -76,7 +76,7 @@ impl Fault for Wan {
             does: "puts the nodes in regions of the world, with realistic delays between them",
             needs: "tc netem, or iptables with NFQUEUE, and root on the nodes; or a system that delays messages itself",
             verified: "pings between regions are slower by the expected time, and pings within a region are not",
-            healed: "the NFQUEUE queue and rules, or the netem qdisc, are removed, and pings are as fast as before",
+            healed: "the NFQUEUE queue and rules, or the netem device and its filters, are removed, and pings are as fast as before",
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::{fs, os::unix::fs::PermissionsExt as _, path::Path};
 
-use schism_control::{Remote as _, Ssh};
+use schism_control::{Parcel, Remote as _, Ssh};
 
 use crate::ssh::{relay::relay, sshd::Sshd};
 
@@ -96,4 +96,14 @@ fn leftovers(sshd: &Sshd) -> usize {
     names
         .filter(|name| name.to_string_lossy().contains(".schism-"))
         .count()
+}
+
+#[test]
+#[ignore = "needs root and sshd"]
+fn a_parcel_travels_compressed() {
+    let sshd = Sshd::as_root();
+    let (path, parcel) = (sshd.path("file"), Parcel::new(vec![b'x'; 3_000_000]));
+    let ssh = Ssh::connect(sshd.endpoint().port(relay(sshd.port(), 200_000))).unwrap();
+    ssh.deliver(&parcel, path.to_str().unwrap(), 0o600).unwrap();
+    assert!(fs::read(&path).unwrap() == parcel.contents());
 }

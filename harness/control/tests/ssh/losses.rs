@@ -2,7 +2,7 @@
 
 use std::{io::Write as _, net::TcpListener, sync::mpsc, thread, time::Duration};
 
-use schism_control::{Command, Endpoint, Error, Remote as _, Ssh};
+use schism_control::{Auth, Command, Endpoint, Error, Remote as _, Ssh};
 
 use crate::ssh::sshd::{FIND_SSHD, Sshd, exists, serving, sh, signal, soon};
 
@@ -146,4 +146,41 @@ fn connecting_to_a_silent_server_times_out() {
         let error = refused(sshd.endpoint().port(port).patience(Duration::from_secs(2)));
         assert!(error.contains(complaint), "{error}");
     }
+}
+
+#[test]
+#[ignore = "needs sshd"]
+fn commands_share_the_open_sessions_if_no_login_succeeds() {
+    let sshd = Sshd::start();
+    let key = sshd.path("copy");
+    let Auth::Key { file, passphrase } = sshd.key("user") else {
+        unreachable!("it is a key");
+    };
+    std::fs::copy(file, &key).unwrap();
+    let auth = vec![Auth::Key {
+        file: key.clone(),
+        passphrase,
+    }];
+    let ssh = Ssh::connect(sshd.endpoint().auth(auth)).unwrap();
+    ssh.open_sessions(2);
+    std::fs::remove_file(key).unwrap();
+    assert!(ssh.apart().is_none());
+    let sessions = thread::scope(|scope| {
+        let all = [(); 6].map(|()| scope.spawn(|| serving(&ssh)));
+        all.map(|one| one.join().unwrap())
+    });
+    assert!(std::collections::BTreeSet::from(sessions).len() <= 2);
+}
+
+#[test]
+#[ignore = "needs sshd"]
+fn slack_extends_the_deadline_of_a_command() {
+    let sshd = Sshd::start();
+    let slow = Command::new(["sleep", "4"]).deadline(Duration::from_millis(100));
+    let with = |seconds| {
+        let slack = Some(Duration::from_secs(seconds));
+        Ssh::connect(sshd.endpoint().slack(slack)).unwrap().exec(&slow)
+    };
+    assert!(matches!(with(0), Err(Error::Deadline { .. })));
+    assert!(with(30).unwrap().success());
 }
