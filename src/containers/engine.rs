@@ -65,10 +65,11 @@ pub(super) fn inspect(
     if !said.success() {
         return Err(Failure::usage(said.complaint()));
     }
-    let found = serde_json::from_slice(&said.stdout);
-    found.map_err(|e| {
+    let found: Vec<Found> = serde_json::from_slice(&said.stdout).map_err(|e| {
         Failure::infrastructure(format!("cannot parse the container engine's output: {e}"))
-    })
+    })?;
+    found.iter().for_each(Found::note_secrets);
+    Ok(found)
 }
 
 /// Returns the command for Docker Compose with this file. Compose may be a plugin of Docker or a program of its own.

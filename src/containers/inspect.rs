@@ -39,6 +39,7 @@ pub(super) struct State {
 #[serde(rename_all = "PascalCase", default)]
 struct Settings {
     image: String,
+    env: Option<Vec<String>>,
     exposed_ports: Option<BTreeMap<String, serde_json::Value>>,
     labels: Option<BTreeMap<String, String>>,
 }
@@ -101,6 +102,13 @@ impl Published {
 }
 
 impl Found {
+    /// Notes the secrets in the container's variables and command, which its log may have too.
+    pub(super) fn note_secrets(&self) {
+        let variables = self.config.env.iter().flatten();
+        let variables = BTreeMap::from_iter(variables.filter_map(|it| it.split_once('=')));
+        subject::passwords::note_containers(&(variables, &self.args));
+    }
+
     /// Returns the name of the container.
     pub(super) fn name(&self) -> &str {
         self.name.trim_start_matches('/')

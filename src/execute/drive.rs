@@ -326,9 +326,7 @@ async fn drive(
     let story = config.schedule.story.as_ref();
     let ends_at_a_crash = config.run.fail_fast || search.is_some() || story.is_some();
     let fail_fast = (ends_at_a_crash && !goes_on(&config)).then(|| enough.clone());
-    let injector = injector
-        .mounting(mounts)
-        .watching(watch.listener(fail_fast));
+    let injector = watch.listen(injector.mounting(mounts), fail_fast);
     let injector = Arc::new(blocking(move || injector.seeing(sight, logs::is_log)).await?);
     injector
         .note_uploads()

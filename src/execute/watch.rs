@@ -11,7 +11,7 @@ use std::{
 
 use control::{Cluster, Node, System};
 use history::fault::{FaultEvent, FaultStep};
-use nemesis::{Injector, Kind, Life, OnSighting, Sighting};
+use nemesis::{Injector, Kind, Life, ProcessExit, Sighting};
 use runner::{RunClock, StopToken, blocking, store::RunDir};
 use subject::{
     health,
@@ -64,10 +64,20 @@ impl Watch {
         Excuses::of(&health, &faults).map(|excuses| ask(&excuses))
     }
 
-    /// Returns the listener for the injector. With `--fail-fast`, `fail_fast` is stopped at the first crash.
-    pub(super) fn listener(&self, fail_fast: Option<StopToken>) -> OnSighting {
+    /// Makes an injector report to this watch. With `--fail-fast`, `fail_fast` is stopped at the first crash.
+    pub(super) fn listen(&self, injector: Injector, fail_fast: Option<StopToken>) -> Injector {
+        let (watch, token) = (self.clone(), fail_fast.clone());
+        let injector = injector.retrying(move |exit| match watch.with_words(exit) {
+            ended if ended.is_orderly() => watch.ui.warn(&format!(
+                "{} on {} ended at its start, and is started again. {}",
+                watch.system.name(),
+                ended.exit.node,
+                ended.said.sentence()
+            )),
+            ended => watch.has_ended(&ended, token.as_ref()),
+        });
         let watch = self.clone();
-        Arc::new(move |sighting| match sighting {
+        injector.watching(Arc::new(move |sighting| match sighting {
             Sighting::Excused(fault, nodes, allowances) => {
                 watch.dates_lines.store(true, Ordering::Relaxed);
                 watch.record(&Entry::Excused(FaultExcuses {
@@ -76,28 +86,29 @@ impl Watch {
                     allowances,
                 }));
             }
-            Sighting::Exit(exit) => {
-                let said = watch.last_words(&exit.node);
-                let ended = Ended { exit, said };
-                watch.record(&Entry::Exit(ended.clone()));
-                let what = format!(
-                    "{} on {} has ended by itself",
-                    watch.system.name(),
-                    ended.exit.node
-                );
-                match watch.so_far(|excuses| (excuses.of_exit(&ended), excuses.fails(&ended))) {
-                    Some((Some(why), _)) => {
-                        watch.ui.note(&format!("{what}, which is allowed: {why}"))
-                    }
-                    judged => {
-                        watch.ui.warn(&format!("{what}. {}", ended.said.sentence()));
-                        if let (Some((_, true)), Some(token)) = (judged, &fail_fast) {
-                            token.stop();
-                        }
-                    }
+            Sighting::Exit(exit) => watch.has_ended(&watch.with_words(exit), fail_fast.as_ref()),
+        }))
+    }
+
+    fn with_words(&self, exit: ProcessExit) -> Ended {
+        let said = self.last_words(&exit.node);
+        Ended { exit, said }
+    }
+
+    /// Records and shows the end of a process.
+    fn has_ended(&self, ended: &Ended, fail_fast: Option<&StopToken>) {
+        self.record(&Entry::Exit(ended.clone()));
+        let (name, node) = (self.system.name(), &ended.exit.node);
+        let what = format!("{name} on {node} has ended by itself");
+        match self.so_far(|excuses| (excuses.of_exit(ended), excuses.fails(ended))) {
+            Some((Some(why), _)) => self.ui.note(&format!("{what}, which is allowed: {why}")),
+            judged => {
+                self.ui.warn(&format!("{what}. {}", ended.said.sentence()));
+                if let (Some((_, true)), Some(token)) = (judged, fail_fast) {
+                    token.stop();
                 }
             }
-        })
+        }
     }
 
     /// Returns the last words of a node. A log that cannot be fetched counts as empty.

@@ -49,7 +49,10 @@ fn without_secrets(text: &str) -> String {
     static WORD: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"[^\s=:,"'<>{}]+|\n"#).expect("the pattern is valid"));
     let mut before = String::new();
-    let text = secrets::quoted(text);
+    // These are the passwords that a target has drawn for its cluster, as in the URLs of its peers.
+    let drawn = subject::passwords::spot::in_source(text).into_iter();
+    let text = drawn.fold(text.to_owned(), |text, it| text.replace(&it, secrets::BLOT));
+    let text = secrets::quoted(&text);
     let blotted = WORD.replace_all(&text, |found: &regex::Captures<'_>| {
         let name = std::mem::replace(&mut before, found[0].to_owned());
         match &found[0] != "\n"
@@ -66,6 +69,15 @@ fn without_secrets(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_password_of_a_url_is_blotted() {
+        let route = |password| format!("routes: [\"nats://me:{password}@10.77.0.2:6222\"]");
+        assert_eq!(
+            without_secrets(&route("0123456789abcdef")),
+            route(secrets::BLOT)
+        );
+    }
 
     #[test]
     fn only_the_values_of_secrets_are_blotted() {

@@ -3,7 +3,11 @@
 
 use std::{fs, process::Command, sync::MutexGuard};
 
-use crate::support::{Shell, ended, root};
+use crate::support::{
+    Shell, ended,
+    planted::{files_without, were_redacted},
+    root,
+};
 
 const ADAPTER: &str = r#"
 adapter: kv
@@ -46,7 +50,7 @@ x-member: &member
 services:
   a1: { <<: *member, volumes: ["./a1.yaml:/etc/etcd.yaml:ro"] }
   a2: { <<: *member, volumes: ["./a2.yaml:/etc/etcd.yaml:ro"] }
-  a3: { <<: *member, volumes: ["./a3.yaml:/etc/etcd.yaml:ro"], environment: { WORD: "${WORD}" } }
+  a3: { <<: *member, volumes: ["./a3.yaml:/etc/etcd.yaml:ro"], environment: { WORD: "${WORD}", ETCD_ROOT_PASSWORD: "${ROOT}" } }
   init: { image: ./etcd.tar, depends_on: [a1], entrypoint: etcdctl, command: "--endpoints a2:2379 ${STEP}" }
   dashboard: { image: nobody/has-this, ports: ["3000:3000"] }
 "#;
@@ -129,7 +133,10 @@ fn an_image_without_a_shell_takes_the_faults_of_a_lab_and_an_upgrade() {
 fn the_members_of_a_compose_file_run_in_a_lab() {
     let (shell, _alone) = with_images(&["etcd"]);
     with_compose(&shell);
-    shell.write(".env", "WORD=not-for-reports\nSTEP=put formed yes\n");
+    shell.write(
+        ".env",
+        "WORD=not-for-reports\nROOT=pl4nted-root\nSTEP=put formed yes\n",
+    );
     let run = |lab| {
         [
             "run",
@@ -157,7 +164,9 @@ fn the_members_of_a_compose_file_run_in_a_lab() {
         .says("n1 is a1, n2 is a2, n3 is a3, init runs once on n1")
         .says("restart (a1 a2 a3); the whole service (dashboard)");
     assert!(read(&shell, "meta.json").contains(&digest(&shell, "etcd.tar")));
-    crate::support::planted::files_without(&shell.path().join("runs"), &["not-for-reports"]);
+    // etcd logs the variables that it does not know.
+    let files = files_without(&shell.path().join("runs"), &["not-for-reports", "pl4nted"]);
+    were_redacted(&files, &["n3/schism-compose.log"]);
     root::assert_nothing_left(shell.path());
 }
 

@@ -95,6 +95,38 @@ fn a_kill_that_finds_its_process_dead_is_not_verified_and_does_not_hide_the_cras
 
 #[test]
 #[ignore = "needs root, sshd, nft and python3"]
+fn a_start_that_works_does_not_hide_a_crash_at_the_start_before() {
+    let _alone = root::alone(&["/usr/bin/python3"]);
+    let shell = Shell::new();
+    // The shell ends before schism's first look, however busy the machine is.
+    let run = |end: &str| {
+        write_adapter(&shell, "none");
+        let adapter = std::fs::read_to_string(shell.path().join("flawed.yaml")).expect("written");
+        let once = format!(
+            "command: sh -c 'n=x; [ ! -e /run/n ] || read n </run/n; echo x$n >/run/n; [ $n != xx ] || {end}; exec \"$@\"' sh "
+        );
+        shell.write("flawed.yaml", &adapter.replace("command: ", &once));
+        let script = format!("schedule={{ script: [{KILL}] }}");
+        shell.judged(&[
+            "run",
+            "flawed.yaml",
+            "--lab",
+            "1",
+            "--time",
+            "6s",
+            "--rate",
+            "50/s",
+            "--set",
+            &script,
+        ])
+    };
+    run("kill -SEGV $$").code(1).says("SIGSEGV");
+    assert_eq!(findings(&shell), ["crashed"]);
+    run("exit 1").code(0).says("ended at its start");
+}
+
+#[test]
+#[ignore = "needs root, sshd, nft and python3"]
 fn a_chore_on_a_dead_node_does_not_count_its_exit_again() {
     let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();

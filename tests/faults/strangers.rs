@@ -33,7 +33,12 @@ fn etcdctl(lab: &Lab<'_>, node: &str, words: &str) -> String {
 }
 
 /// Injects a fault into the supervised etcd. Returns whether it was verified and how, and what `during` returns then.
-fn strike<T>(lab: &Lab<'_>, fault: &str, more: &str, during: impl FnOnce() -> T) -> (bool, String, T) {
+fn strike<T>(
+    lab: &Lab<'_>,
+    fault: &str,
+    more: &str,
+    during: impl FnOnce() -> T,
+) -> (bool, String, T) {
     let config = format!(
         "target: etcd\ncluster: {{ lab: {}, supervised: {{ restarts: true, allow_faults: true }}, {more} }}\n\
          run: {{ time: 5m, rate: 20/s, op_timeout: 1s }}\n\
@@ -47,7 +52,9 @@ fn strike<T>(lab: &Lab<'_>, fault: &str, more: &str, during: impl FnOnce() -> T)
     let mut run = run.stdout(Stdio::null()).spawn().expect("it starts");
     let step = || {
         let record = std::fs::read_to_string(runs.join("latest/faults.jsonl")).ok()?;
-        let mut events = record.lines().flat_map(serde_json::from_str::<serde_json::Value>);
+        let mut events = record
+            .lines()
+            .flat_map(serde_json::from_str::<serde_json::Value>);
         events.find(|event| event["step"] == "verify")
     };
     let seen = eventually(PATIENCE, || step().is_some()).then(during);
@@ -73,12 +80,16 @@ fn a_partition_cuts_the_other_addresses_of_a_node() {
     let shell = Shell::new();
     let lab = Lab::up(&shell, "cards", "3");
     for n in 1..=3 {
-        let add = format!("ip addr add 10.78.0.{n}/24 dev eth0; ip addr add fd78::{n}/64 dev eth0 nodad");
+        let add =
+            format!("ip addr add 10.78.0.{n}/24 dev eth0; ip addr add fd78::{n}/64 dev eth0 nodad");
         lab.ssh(&format!("n{n}"), &[&add]);
     }
     start_etcd(&lab, ["10.78.0.1", "[fd78::2]", "10.78.0.3"]);
     let (verified, how, learnt) = strike(&lab, "partition@n2", "", || n2_learns(&lab));
-    assert!(verified && how.contains("connections of the servers"), "{how}");
+    assert!(
+        verified && how.contains("connections of the servers"),
+        "{how}"
+    );
     assert!(!learnt);
 }
 
@@ -88,7 +99,8 @@ fn a_fault_that_a_proxy_leads_around_is_not_verified_until_its_address_is_named(
     let _alone = root::alone(&["etcd", "etcdctl", "python3"]);
     let shell = Shell::new();
     let lab = Lab::up(&shell, "proxy", "3");
-    let beside = |words: &[&str]| shell.command(&[&["lab", "run", "--name", &lab.name], words].concat());
+    let beside =
+        |words: &[&str]| shell.command(&[&["lab", "run", "--name", &lab.name], words].concat());
     let added = beside(&["ip", "addr", "add", "10.77.0.200/24", "dev", "br0"]).status();
     assert!(added.expect("it starts").success());
     shell.write("proxy.py", include_str!("files/proxy.py"));
@@ -105,7 +117,10 @@ fn a_fault_that_a_proxy_leads_around_is_not_verified_until_its_address_is_named(
     let named = "addresses: { n2: [10.77.0.200] }";
     let (verified, how, learnt) = strike(&lab, "partition@n2", named, || n2_learns(&lab));
     assert!(verified && !learnt, "{how}");
-    for (addresses, why) in [("{ n9: [10.1.1.1] }", "no node \"n9\""), ("{ n2: [127.0.0.1] }", "from itself")] {
+    for (addresses, why) in [
+        ("{ n9: [10.1.1.1] }", "no node \"n9\""),
+        ("{ n2: [127.0.0.1] }", "from itself"),
+    ] {
         let set = format!("cluster.addresses={addresses}");
         shell.schism(&["run", "--set", &set]).code(2).says(why);
     }
@@ -132,7 +147,10 @@ fn a_taken_port_ends_the_run_before_any_write() {
     listen(7000);
     write_adapter(&shell, "none");
     for command in [&["run"][..], &["adapter", "test"]] {
-        refused(&[command, &["flawed.yaml"]].concat(), "n2: port 7000 is taken");
+        refused(
+            &[command, &["flawed.yaml"]].concat(),
+            "n2: port 7000 is taken",
+        );
     }
     listen(2380);
     refused(&["run", "etcd"], "n2: port 2380 is taken");

@@ -40,7 +40,7 @@ EFFECTS = {
     "membership": ({}, "etcdctl --endpoints db1:2379 member list >/run/members && ! grep db2 /run/members"),
     "upgrade": ({"how": "rolling"}, "readlink /proc/$(pid)/exe | grep /opt/next/", "true"),
     "read-only": ({}, "! touch $data"),
-    "fill": ({"most": 4096}, "! fallocate -l 20M $data/spare; full=$?; rm -f $data/spare; exit $full"),
+    "fill": ({}, "! fallocate -l 20M $data/spare; full=$?; rm -f $data/spare; exit $full"),
     "corrupt": ({"ending": ".bait"}, "changed md5sum $data/x.bait", "head -c 65536 /dev/zero >$data/x.bait; md5sum $data/x.bait >/run/was"),
     "disk": ({"how": "eio-sync", "path": "*.bait"}, "! dd if=/dev/zero of=$data/y.bait count=1 conv=fsync"),
     "lose-unsynced": ({}, "! grep . $data/unsynced && grep . $data/synced", "echo a >$data/synced; sync $data/synced; echo b >$data/unsynced"),
@@ -91,6 +91,8 @@ def test_effects(schism, prepare, group):
     if "upgrade" in GROUPS[group]:
         prepare("install -D -t /opt/next /usr/bin/etcd /usr/bin/etcdctl", "rm -r /opt/next")
         config["target"] = {"upgrade_to": "/opt/next"}
+    if "fill" in GROUPS[group]:
+        prepare(f"mkdir -p {DATA}; mount -t tmpfs -o size=300M small {DATA}", f"umount {DATA}; rm -r {DATA}; rmdir $(dirname {DATA})")
     run = schism(config)
     run.works()
     for number, kind in enumerate(GROUPS[group]):

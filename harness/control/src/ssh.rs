@@ -275,11 +275,11 @@ impl Remote for Ssh {
 /// Returns the slack that the faster of two empty commands calls for. The first command of a session also pays for its set-up.
 fn measure(session: &Session, patience: Duration) -> Duration {
     let nothing = Command::new(["true"]).deadline(patience);
-    let mut slack = Duration::MAX;
+    let (line, mut slack) = (nothing.under_timer().join(" "), Duration::MAX);
     for _ in 0..2 {
         let began = Instant::now();
         // The next command notices a broken session by itself.
-        let is_broken = session.exec(("true", &[]), &nothing, patience).is_err();
+        let is_broken = session.exec((&line, &[]), &nothing, patience).is_err();
         slack = slack.min(slack_for(began.elapsed()));
         if is_broken || slack.is_zero() {
             break;

@@ -78,6 +78,11 @@ impl Image {
         };
         let image = source::unpacked(cache, source, tell)
             .and_then(|folder| Self::at(folder, name.unwrap_or(source)));
+        for (name, value) in image.iter().flat_map(Self::environment) {
+            if files::secrets::is_named(name, value) {
+                files::secrets::note(value);
+            }
+        }
         image.map_err(|error| match error {
             Error::Refused(why) => Error::Refused(about(why)),
             Error::Failed(why) => Error::Failed(about(why)),

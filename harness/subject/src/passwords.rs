@@ -79,6 +79,12 @@ pub fn note_adapter(path: &Path) {
     all.for_each(|secret| secrets::note(&secret));
 }
 
+/// Notes the secrets in a description of containers: a Compose file, or what an engine says about their variables and commands.
+pub fn note_containers(described: &impl serde::Serialize) {
+    let described = serde_yaml::to_value(described).unwrap_or_default();
+    (spot::in_yaml(&described).iter()).for_each(|secret| secrets::note(secret));
+}
+
 /// Returns true if a URL names a variable or a file in place of a password.
 fn is_reference(written: &str) -> bool {
     let inner = written

@@ -73,6 +73,7 @@ pub(super) fn insist(
     node: &str,
     command: &Command,
     until: Instant,
+    before_next_start: &dyn Fn(),
 ) -> Result<bool, String> {
     let remote = cluster.remote(node);
     let mut starts = 0;
@@ -96,6 +97,9 @@ pub(super) fn insist(
         }
         if late {
             return Err(error.to_string());
+        }
+        if ended {
+            before_next_start();
         }
         std::thread::sleep(AGAIN * starts.max(1));
     }

@@ -464,7 +464,7 @@ impl Injector {
         };
         let undone = hands::at_once(&plan.actions, |action| {
             let undo = self.undo_of(plan, action)?;
-            let undone = hands::insist(&self.cluster, &action.node, &undo, patience(action));
+            let undone = self.insist(&action.node, &undo, patience(action));
             undone.inspect(|_| self.settled(fault, action))
         });
         let (mut errors, mut down) = (Vec::new(), Vec::new());

@@ -152,6 +152,6 @@ fn settle(cluster: &Cluster, owed: &Owed, until: Instant) -> Result<(bool, bool)
         |within| verify::verify(cluster, &plan, Phase::After, within, &|_| false, &|| false).ok;
     let already = mended(Duration::ZERO);
     // If the process does not stay up, the fault is undone all the same. The probes then show that the node is not as it was.
-    hands::insist(cluster, &owed.action.node, &owed.action.undo, until)?;
+    hands::insist(cluster, &owed.action.node, &owed.action.undo, until, &|| ())?;
     Ok((already, mended(Duration::from_secs(5) + cluster.slack())))
 }

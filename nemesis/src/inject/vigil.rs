@@ -4,7 +4,7 @@
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use control::{Command, Node, RemoteExt as _, STOPPED};
@@ -74,6 +74,8 @@ pub type OnSighting = Arc<dyn Fn(Sighting) + Send + Sync>;
 pub(super) struct Vigil {
     /// Without a listener, no process is looked at.
     listener: Option<OnSighting>,
+    /// Hears of each end at a start after which the process is started again.
+    on_retry: Option<Arc<dyn Fn(ProcessExit) + Send + Sync>>,
     nodes: Mutex<BTreeMap<String, Known>>,
 }
 
@@ -133,6 +135,28 @@ impl Injector {
     pub fn watching(mut self, listener: OnSighting) -> Self {
         self.vigil.listener = Some(listener);
         self
+    }
+
+    /// Makes the injector report each process that ends at its start, before it tries the next start. The last try is reported
+    /// to the listener of [`watching`](Self::watching).
+    pub fn retrying(mut self, listener: impl Fn(ProcessExit) + Send + Sync + 'static) -> Self {
+        self.vigil.on_retry = Some(Arc::new(listener));
+        self
+    }
+
+    /// Runs a command that may start the process of a node. See [`hands::insist`].
+    pub(super) fn insist(
+        &self,
+        node: &str,
+        command: &Command,
+        until: Instant,
+    ) -> Result<bool, String> {
+        let began = (self.clock)();
+        hands::insist(&self.cluster, node, command, until, &|| {
+            if let Some(listener) = &self.vigil.on_retry {
+                listener(self.end_at_start(node, began));
+            }
+        })
     }
 
     /// Looks at the process of a node, and reports it if it has ended by itself. Each end is reported once.
@@ -202,8 +226,8 @@ impl Injector {
             return Ok(true);
         };
         let (start, began) = (processes.start(node), (self.clock)());
-        let until = std::time::Instant::now() + start.deadline;
-        let stays = hands::insist(&self.cluster, &node.name, &start, until)?;
+        let until = Instant::now() + start.deadline;
+        let stays = self.insist(&node.name, &start, until)?;
         self.vigil.with(&node.name, |known| {
             known.changes += 1;
             (known.reported, known.alive) = (false, began);
@@ -237,17 +261,22 @@ impl Injector {
 
     /// Reports that the process of a node ended right after it was started.
     pub(super) fn failed_to_start(&self, name: &str, began: Nanos) {
+        self.vigil.with(name, |known| known.reported = true);
+        self.vigil
+            .tell(Sighting::Exit(self.end_at_start(name, began)));
+    }
+
+    fn end_at_start(&self, name: &str, began: Nanos) -> ProcessExit {
         let node = self.cluster.remote(name).node();
         let ending = self.system.processes().and_then(|p| p.ending(node));
-        self.vigil.with(name, |known| known.reported = true);
-        self.vigil.tell(Sighting::Exit(ProcessExit {
+        ProcessExit {
             node: name.to_owned(),
             alive: began,
             seen: (self.clock)(),
             ending: self.ask(node, ending).unwrap_or_default(),
             when: Circumstance::Starting,
             restarted_by: None,
-        }));
+        }
     }
 
     /// Returns what a command prints on a node. Returns `None` if there is no command, or no answer.

@@ -28,9 +28,8 @@ static SET_UP: Software = Software {
 const PATIENCE: Duration = Duration::from_secs(90);
 /// The most bytes that are copied for the mounts of one container.
 const MOST: u64 = 256 << 20;
-/// Unpacks the archive `$1` in the folder `$2`. The files must survive a power failure.
-const UNPACK: &str =
-    r#"mkdir -p "$2" && tar --numeric-owner -xpf "$1" -C "$2" && rm "$1" && sync -f "$2""#;
+/// Unpacks the archive `$1` in the folder `$2`. The files must survive a power failure, and FUSE never hears of `sync -f`.
+const UNPACK: &str = r#"mkdir -p "$2" && tar --numeric-owner -xpf "$1" -C "$2" && rm "$1" && find "$2" \( -type f -o -type d \) -exec sync {} +"#;
 /// Runs a command until it succeeds, for `$1` seconds at most, and then prints the end of its output.
 const RETRY: &str = r#"
 end=$(($(date +%s) + $1))

@@ -11,9 +11,9 @@ use std::{
 
 use image::Image;
 use serde_json::Value;
-use subject::exit::Failure;
+use subject::{exit::Failure, passwords};
 
-use self::service::{Carried, Service};
+use self::service::{Bound, Carried, Service};
 use super::{
     engine,
     inspect::Found,
@@ -52,6 +52,7 @@ impl Members {
         let text = project::said(&machine, &engine::compose(&machine, &path)?, &["config"])?;
         let refused = |why: String| Failure::usage(format!("{}: {why}", named.display()));
         let file: Value = serde_yaml::from_str(&text).map_err(|e| refused(e.to_string()))?;
+        passwords::note_containers(&file["services"]);
         let services = Service::all(&file);
         let found = Vec::from_iter(services.iter().map(Service::found));
         let size = match cluster.lab {
@@ -95,8 +96,10 @@ impl Members {
                     image::Error::Refused(why) => about(why),
                     other => Failure::infrastructure(other.to_string()),
                 })?;
+            let carried = service.carried(&file);
+            carried.bound.iter().for_each(Bound::note_secrets);
             list.push(Member {
-                carried: service.carried(&file),
+                carried,
                 service,
                 source,
                 image,

@@ -6,8 +6,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use files::secrets;
 use image::Container;
 use serde_json::{Value, json};
+use subject::passwords::spot;
 
 use crate::containers::inspect::Found;
 
@@ -55,6 +57,27 @@ pub(super) struct Bound {
     pub(super) from: PathBuf,
     pub(super) to: String,
     pub(super) is_writable: bool,
+}
+
+impl Bound {
+    /// Notes the secrets in a mounted file, or in the files of a mounted folder, such as the SQL that sets a server up.
+    pub(super) fn note_secrets(&self) {
+        /// The size in bytes above which a file is taken for data.
+        const LARGEST: u64 = 1 << 20;
+        let within = std::fs::read_dir(&self.from)
+            .into_iter()
+            .flatten()
+            .flatten();
+        let all = within.map(|it| it.path()).chain([self.from.clone()]);
+        let is_small = |it: &PathBuf| {
+            it.metadata()
+                .is_ok_and(|it| it.is_file() && it.len() <= LARGEST)
+        };
+        for text in all.filter(is_small).flat_map(std::fs::read_to_string) {
+            let whole = self.to.starts_with("/run/secrets/").then(|| text.clone());
+            (spot::in_source(&text).into_iter().chain(whole)).for_each(|it| secrets::note(&it));
+        }
+    }
 }
 
 /// What a lab makes of a service.

@@ -183,7 +183,7 @@ impl Log {
             runtime: runtime
                 .map_err(|e| Failure::infrastructure(format!("cannot start threads: {e}")))?,
             settle: drive::settle(plan.config, service),
-            injector: Arc::new(injector.watching(watch.listener(None))),
+            injector: Arc::new(watch.listen(injector, None)),
             written: 0,
             watch,
         })

@@ -29,6 +29,8 @@ pub(super) const PLACE: &str = "/run/schism/clock";
 /// The time between two scans of the process tree. Until the next scan, a new process may see the true time, or an old offset
 /// that it has inherited from its parent.
 pub(super) const LOOK: Duration = Duration::from_millis(25);
+/// The least pause after a scan, as a multiple of the processor time that it took.
+const REST: u32 = 4;
 /// The pause before a failed change is tried again.
 const AGAIN: Duration = Duration::from_millis(500);
 /// The largest number of entries in [`Done::pauses`].
@@ -211,6 +213,7 @@ pub(super) fn keep(home: &Home) -> io::Result<()> {
             if !home.0.join("asked.json").exists() {
                 return Ok(());
             }
+            let before = processor_time();
             if keeper.look()? {
                 home.write("done.json", &serde_json::to_vec(&keeper.done)?)?;
             }
@@ -218,7 +221,9 @@ pub(super) fn keep(home: &Home) -> io::Result<()> {
                 // The processes were chosen by process ID. A restarted process has a new ID and cannot be found.
                 return home.remove();
             }
-            look = now + LOOK;
+            // On a host with many processes, a scan can take longer than `LOOK`. At this priority, nothing else would run then.
+            let spent = processor_time().saturating_sub(before);
+            look = (now + LOOK).max(Instant::now() + (spent * REST).min(AGAIN * 4));
         }
         if let (Some(at), Some(period)) = (&mut switch, period)
             && now >= *at
@@ -230,6 +235,11 @@ pub(super) fn keep(home: &Home) -> io::Result<()> {
         let next = switch.map_or(look, |switch| switch.min(look));
         thread::sleep(next.saturating_duration_since(Instant::now()));
     }
+}
+
+fn processor_time() -> Duration {
+    let time = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
+    time.try_into().unwrap_or_default()
 }
 
 impl Keeper {

@@ -31,8 +31,8 @@
 //! The replacement code adds an offset in whole nanoseconds, and a drift with a resolution of 2⁻³². Once the keeper has changed a
 //! clock, the actual skew differs from the requested skew by at most [`ERROR`].
 //!
-//! The keeper looks for new processes once every [`keeper::LOOK`]. On an idle machine, a new process sees the true time for at
-//! most twice this period. A strobe may switch late if the keeper has to wait for the processor.
+//! The keeper looks for new processes once every [`keeper::LOOK`], or less often where that would take more than a fifth of a
+//! processor. On an idle machine, a new process sees the true time for at most twice this period. A strobe may switch late if the keeper has to wait for the processor.
 //!
 //! # What is not changed
 //! - `CLOCK_MONOTONIC`, and all other clocks except the wall time

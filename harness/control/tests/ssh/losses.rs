@@ -179,7 +179,9 @@ fn slack_extends_the_deadline_of_a_command() {
     let slow = Command::new(["sleep", "4"]).deadline(Duration::from_millis(100));
     let with = |seconds| {
         let slack = Some(Duration::from_secs(seconds));
-        Ssh::connect(sshd.endpoint().slack(slack)).unwrap().exec(&slow)
+        Ssh::connect(sshd.endpoint().slack(slack))
+            .unwrap()
+            .exec(&slow)
     };
     assert!(matches!(with(0), Err(Error::Deadline { .. })));
     assert!(with(30).unwrap().success());

@@ -70,7 +70,20 @@ struct Trouble<'a> {
     ending: Option<&'a str>,
 }
 
-impl Trouble<'_> {
+impl<'a> Trouble<'a> {
+    /// Returns the failure that shows in this exit.
+    fn of(covers: Excused, Ended { exit, said }: &'a Ended) -> Self {
+        Self {
+            covers,
+            node: &exit.node,
+            from: exit.alive,
+            until: exit.seen,
+            said,
+            answer: None,
+            ending: Some(&exit.ending),
+        }
+    }
+
     fn signal(&self) -> Option<i32> {
         let status: i32 = self.ending?.parse().ok()?;
         (129..=192).contains(&status).then(|| status - 128)
@@ -125,6 +138,15 @@ impl Trouble<'_> {
         };
         let mut lines = self.lately(within);
         lines.any(|line| shortages.iter().any(|it| it.is_named_in(line)))
+    }
+}
+
+impl Ended {
+    /// Returns whether the process chose to end: by no signal, no lack of memory and no mistake in its code. At a start, that may come
+    /// from a port or a lock that is not yet free.
+    pub fn is_orderly(&self) -> bool {
+        let end = Trouble::of(Excused::Exit, self);
+        end.signal().is_none() && !end.is_blunder() && self.exit.ending != STARVED
     }
 }
 
@@ -268,16 +290,8 @@ impl<'a> Excuses<'a> {
     }
 
     /// Returns the reason for a failure that shows in this exit.
-    pub(super) fn for_end(&self, covers: Excused, Ended { exit, said }: &Ended) -> Option<Why> {
-        self.why(Trouble {
-            covers,
-            node: &exit.node,
-            from: exit.alive,
-            until: exit.seen,
-            said,
-            answer: None,
-            ending: Some(&exit.ending),
-        })
+    pub(super) fn for_end(&self, covers: Excused, ended: &Ended) -> Option<Why> {
+        self.why(Trouble::of(covers, ended))
     }
 
     /// Returns the reason why a node that runs does not serve at this time.

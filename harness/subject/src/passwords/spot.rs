@@ -25,6 +25,10 @@ static PARAMETER: LazyLock<Regex> =
 /// The value of the header `Authorization`.
 static CREDENTIALS: LazyLock<Regex> =
     LazyLock::new(|| pattern(r#"\b(?:Bearer|Basic|Token) +([^\s'"]+)"#));
+/// A password in SQL, as in `CREATE USER`.
+static SQL: LazyLock<Regex> = LazyLock::new(|| {
+    pattern(r"(?i)\b(?:PASSWORD|IDENTIFIED(?:\s+WITH\s+\S+)?\s+BY)[\s=(]*'((?:[^'\n]|'')+)'")
+});
 /// A name with a value, in a program or in a configuration file. A value without quotes fills the rest of its line.
 static ASSIGNMENT: LazyLock<Regex> = LazyLock::new(|| {
     pattern(
@@ -70,7 +74,7 @@ fn look(name: &str, value: &Value, found: &mut Vec<String>) {
                 options(text.split_whitespace(), found);
             }
             requests(text, found);
-            found.extend(in_source(text));
+            in_script(text, found);
             if name == "text" {
                 found.extend(in_settings(text));
             }
@@ -83,6 +87,15 @@ fn look(name: &str, value: &Value, found: &mut Vec<String>) {
             }
         }
         _ => {}
+    }
+}
+
+/// Finds secrets in a command, and in each of its words that is a script of its own, as after `sh -c` and `psql -c`.
+fn in_script(text: &str, found: &mut Vec<String>) {
+    found.extend(in_source(text));
+    let words = shlex::split(text).into_iter().flatten();
+    for script in words.filter(|it| it.contains(' ') && it.len() < text.len()) {
+        in_script(&script, found);
     }
 }
 
@@ -123,7 +136,7 @@ fn credentials(text: &str) -> impl Iterator<Item = String> {
     CREDENTIALS.captures_iter(text).map(|it| it[1].to_owned())
 }
 
-/// Returns the secrets in a program or a configuration file. Only distinctive texts count, because code is full of names.
+/// Returns the secrets in a program or a configuration file. Outside of SQL, only distinctive texts count, because code is full of names.
 pub fn in_source(text: &str) -> Vec<String> {
     let mut found = Vec::new();
     requests(text, &mut found);
@@ -136,7 +149,9 @@ pub fn in_source(text: &str) -> Vec<String> {
             found.push(value.to_owned());
         }
     }
-    found.retain(|secret| is_distinctive(secret) && !STAND_IN.is_match(secret));
+    found.retain(|secret| is_distinctive(secret));
+    found.extend(SQL.captures_iter(text).map(|it| it[1].replace("''", "'")));
+    found.retain(|secret| !STAND_IN.is_match(secret));
     found
 }
 
@@ -213,6 +228,18 @@ options: { password: { default: first, about: what to log in with } }
         let file =
             "requirepass tangerine\nDB_PASSWORD=hunter2\nport 7\nmasterauth \"{{ options.pw }}\"\n";
         assert_eq!(sorted(in_settings(file)), ["hunter2", "tangerine"]);
+    }
+
+    #[test]
+    fn passwords_in_sql_are_found_however_the_statement_is_quoted() {
+        let commands = r#"
+- psql -c "CREATE USER app PASSWORD 'plum'"
+- sh -c "mysql -e \"ALTER USER app IDENTIFIED WITH ed25519 BY 'it''s'\""
+- [mysql, -e, "create user app identified by 'fig'; select password from users where name = 'app'"]
+- psql -c "ALTER USER app PASSWORD '{{ options.password }}'"
+"#;
+        let found = in_yaml(&serde_yaml::from_str(commands).unwrap());
+        assert_eq!(sorted(found), ["fig", "it's", "plum"]);
     }
 
     #[test]
