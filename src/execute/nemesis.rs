@@ -94,7 +94,7 @@ impl Searcher {
                 self.hush.store(false, Ordering::Relaxed);
             }
         };
-        let stage = Stage::new(&self.injector, self.settle, &is_over);
+        let stage = Stage::new(&self.injector, self.settle, &is_over).hushing(&self.hush);
         if stage.search(&self.options, &self.faults, self.seed, &mut keep)? == Ending::Unwell {
             ui.note("the system has not recovered from the last faults, so the search ends here");
         }

@@ -46,7 +46,8 @@ def test_a_run_beside_the_operators_etcd_touches_nothing(schism, operators_etcd)
 
 
 def test_a_default_hunt_completes_clusters(schism, home):
-    said = schism({"run": {"time": "60s"}}, "hunt", "etcd", "--budget", "4m", *HOSTS).ends(0)
+    hosts = ["--node", "db1", "--node", "db2", "--node", "db3", "--ssh-user", "admin", "--ssh-key", "key", "--known-hosts", "known_hosts"]
+    said = schism({}, "hunt", "etcd", "--budget", "6m", *hosts).ends(0)
     (record,) = home.glob("runs/**/hunt.json")
     hunt = json.loads(record.read_text())
     assert [cluster for cluster in hunt["clusters"] if cluster["verdict"] == "pass" and cluster["faults"]], said
@@ -54,8 +55,6 @@ def test_a_default_hunt_completes_clusters(schism, home):
     assert {kind for kind, is_possible in covered["kinds"].items() if not is_possible} == set(covered["refused"])
     assert covered["kinds"]["lose-unsynced"]
 
-
-HOSTS = ["--node", "db1", "--node", "db2", "--node", "db3", "--ssh-user", "admin", "--ssh-key", "key", "--known-hosts", "known_hosts"]
 
 # Delays all that a guest sends to schism, and nothing else.
 FAR = """

@@ -16,7 +16,7 @@
 //! `timeout` does not kill daemons that the command started with `setsid`. TCP keepalive detects within a minute that a host has
 //! vanished.
 //!
-//! Every timeout is extended by the node's *slack*, which follows the time that an empty command takes there, unless it is set.
+//! Every timeout is extended by the node's [slack](slack).
 //!
 //! Two waits have no timeout: resolving a host name, and waiting for an SSH agent that prompts its user.
 //!
@@ -53,6 +53,7 @@ mod session;
 #[cfg(not(feature = "ssh"))]
 #[path = "ssh/no_session.rs"]
 mod session;
+mod slack;
 #[cfg(feature = "ssh")]
 mod socket;
 mod turn;
@@ -67,19 +68,12 @@ use broken::Broken;
 pub use endpoint::{Auth, Endpoint, HostKeys, Password};
 use pool::{Pool, log_in};
 use session::Session;
+use slack::Slack;
 
 use crate::{Command, Error, Node, Output, Parcel, Remote, RemoteExt, sudo};
 
-/// The time of an empty command for which the limits were chosen.
-const NEAR: Duration = Duration::from_millis(100);
 /// The slowest rate at which a file may travel, in bytes per second.
 const SLOWEST: u64 = 32 << 10;
-
-/// Returns the slack for a node on which an exchange takes so long. The factor allows for scripts that start many programs, and for
-/// load that comes later.
-fn slack_for(exchange: Duration) -> Duration {
-    (exchange.saturating_sub(NEAR) * 30).min(Duration::from_secs(60))
-}
 
 /// Returns the time limit for sending so many bytes.
 fn time_for(bytes: u64) -> Duration {
@@ -89,7 +83,7 @@ fn time_for(bytes: u64) -> Duration {
 /// A node that is reached over SSH.
 pub struct Ssh {
     pool: Arc<Pool>,
-    slack: Duration,
+    slack: Arc<Slack>,
 }
 
 impl std::fmt::Debug for Ssh {
@@ -105,13 +99,18 @@ impl Ssh {
     pub fn connect(mut endpoint: Endpoint) -> Result<Self, Error> {
         endpoint.patience += endpoint.slack.unwrap_or_default();
         let first = log_in(&endpoint)?;
-        let slack = endpoint.slack.unwrap_or_else(|| {
-            let measured = measure(&first, endpoint.patience);
-            endpoint.patience += measured;
-            measured
-        });
-        let pool = Pool::new(endpoint, first);
-        Ok(Self { pool, slack })
+        let slack = match endpoint.slack {
+            Some(set) => Slack::Set(set),
+            None => {
+                let measured = Slack::measure(&first, endpoint.patience);
+                endpoint.patience += measured.now();
+                measured
+            }
+        };
+        Ok(Self {
+            pool: Pool::new(endpoint, first),
+            slack: Arc::new(slack),
+        })
     }
 
     /// Runs a function with a session that nobody else uses. If the session breaks, retries once with a new session, but only if
@@ -140,7 +139,7 @@ impl Ssh {
 
     /// Runs a command whose input goes on with these bytes.
     fn feed(&self, command: &Command, bytes: &[u8]) -> Result<Output, Error> {
-        let command = &command.clone().deadline(command.deadline + self.slack);
+        let command = &command.clone().deadline(command.deadline + self.slack());
         let (endpoint, timed) = (&self.pool.endpoint, command.under_timer());
         let password = endpoint.sudo_password.as_ref().map(Password::reveal);
         let (words, prefix) = match self.needs_sudo(command) {
@@ -151,10 +150,12 @@ impl Ssh {
         let input = prefix + command.stdin.as_deref().unwrap_or_default();
         let (line, input) = long_line::shortened(line, input);
         let input = [input.as_bytes(), bytes].concat();
-        let mut output = self.with(
-            |session| session.exec((&line, &input), command, endpoint.patience),
-            command.idempotent,
-        )?;
+        let exec = |session: &Session| {
+            let began = Instant::now();
+            let output = session.exec((&line, &input), command, endpoint.patience);
+            output.inspect(|_| self.slack.note(began.elapsed()))
+        };
+        let mut output = self.with(exec, command.idempotent)?;
         if self.needs_sudo(command) {
             sudo::admitted(&mut output.stderr, &endpoint.node.name, &endpoint.user)?;
         }
@@ -220,7 +221,7 @@ impl Remote for Ssh {
     }
 
     fn slack(&self) -> Duration {
-        self.slack
+        self.slack.now()
     }
 
     fn open_sessions(&self, commands: usize) {
@@ -232,7 +233,7 @@ impl Remote for Ssh {
         let first = log_in(&endpoint).ok()?;
         Some(Arc::new(Self {
             pool: Pool::new(endpoint, first),
-            slack: self.slack,
+            slack: Arc::clone(&self.slack),
         }))
     }
 
@@ -270,20 +271,4 @@ impl Remote for Ssh {
         }
         Ok(size)
     }
-}
-
-/// Returns the slack that the faster of two empty commands calls for. The first command of a session also pays for its set-up.
-fn measure(session: &Session, patience: Duration) -> Duration {
-    let nothing = Command::new(["true"]).deadline(patience);
-    let (line, mut slack) = (nothing.under_timer().join(" "), Duration::MAX);
-    for _ in 0..2 {
-        let began = Instant::now();
-        // The next command notices a broken session by itself.
-        let is_broken = session.exec((&line, &[]), &nothing, patience).is_err();
-        slack = slack.min(slack_for(began.elapsed()));
-        if is_broken || slack.is_zero() {
-            break;
-        }
-    }
-    slack
 }

@@ -41,6 +41,10 @@ pub struct Stage<'a> {
     settle: Duration,
     is_over: &'a (dyn Fn() -> bool + Sync),
     next: AtomicU32,
+    /// The switch that keeps the clients from making calls.
+    hush: Option<&'a AtomicBool>,
+    /// Whether the system has failed its health check under load, and passed it without.
+    is_overloaded: AtomicBool,
     /// The faults of the current episode.
     injected: Mutex<Vec<FaultId>>,
 }
@@ -65,9 +69,19 @@ impl<'a> Stage<'a> {
             injector,
             settle,
             is_over,
+            hush: None,
+            is_overloaded: AtomicBool::new(false),
             next: AtomicU32::new(0),
             injected: Mutex::default(),
         }
+    }
+
+    /// Sets the switch that keeps the clients from making calls. A system that seems unwell is then also asked without load, because slow
+    /// nodes may only be too busy for the health check.
+    #[must_use]
+    pub fn hushing(mut self, switch: &'a AtomicBool) -> Self {
+        self.hush = Some(switch);
+        self
     }
 
     /// Searches until the run is over, the strikes are made, or the system is unwell. Calls `tell` with the counts of this run after each episode.
@@ -298,7 +312,7 @@ impl<'a> Stage<'a> {
     /// that case the process is started again.
     fn recovers(&self) -> bool {
         let (cluster, _) = self.injector.subject();
-        let until = Instant::now() + self.settle * PATIENCE;
+        let (until, mut has_failed) = (Instant::now() + self.settle * PATIENCE, false);
         while !(self.is_over)() && Instant::now() < until {
             let stays = cluster.on_each(cluster.nodes(), |node, _| {
                 let is_gone = self.injector.look_at(node) == Life::Gone && !(self.is_over)();
@@ -307,8 +321,17 @@ impl<'a> Stage<'a> {
             if !stays.into_iter().flatten().all(|stays| stays) {
                 return false;
             }
-            match self.health(&|| Instant::now() >= until) {
-                Some(Ok(())) => return true,
+            let is_quiet = has_failed || self.is_overloaded.load(Ordering::Relaxed);
+            let hush = self.hush.filter(|_| is_quiet);
+            hush.inspect(|it| it.store(true, Ordering::Relaxed));
+            let health = self.health(&|| Instant::now() >= until);
+            hush.inspect(|it| it.store(false, Ordering::Relaxed));
+            has_failed = true;
+            match health {
+                Some(Ok(())) => {
+                    self.is_overloaded.store(is_quiet, Ordering::Relaxed);
+                    return true;
+                }
                 Some(Err(Illness::Loss(_))) => return false,
                 _ => self.sleep(REST),
             }

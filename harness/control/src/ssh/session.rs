@@ -50,7 +50,7 @@ impl Session {
         let began = Instant::now();
         let until = began + to.patience;
         let (socket, proxy) = socket::connect(to, until).map_err(|e| to.unreachable(e))?;
-        let until = until + super::slack_for(began.elapsed());
+        let until = until + super::slack::after(began.elapsed());
         let mut inner = ssh2::Session::new().map_err(|e| to.unreachable(e.message().to_owned()))?;
         let trusted = Trusted::read(&inner, to)?;
         trusted
