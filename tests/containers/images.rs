@@ -50,7 +50,7 @@ x-member: &member
 services:
   a1: { <<: *member, volumes: ["./a1.yaml:/etc/etcd.yaml:ro"] }
   a2: { <<: *member, volumes: ["./a2.yaml:/etc/etcd.yaml:ro"] }
-  a3: { <<: *member, volumes: ["./a3.yaml:/etc/etcd.yaml:ro"], environment: { WORD: "${WORD}", ETCD_ROOT_PASSWORD: "${ROOT}" } }
+  a3: { <<: *member, volumes: ["./a3.yaml:/etc/etcd.yaml:ro"], environment: { WORD: "${WORD}" } }
   init: { image: ./etcd.tar, depends_on: [a1], entrypoint: etcdctl, command: "--endpoints a2:2379 ${STEP}" }
   dashboard: { image: nobody/has-this, ports: ["3000:3000"] }
 "#;
@@ -135,7 +135,7 @@ fn the_members_of_a_compose_file_run_in_a_lab() {
     with_compose(&shell);
     shell.write(
         ".env",
-        "WORD=not-for-reports\nROOT=pl4nted-root\nSTEP=put formed yes\n",
+        "WORD=not-for-reports\nSTEP=put formed yes\n",
     );
     let run = |lab| {
         [
@@ -164,10 +164,29 @@ fn the_members_of_a_compose_file_run_in_a_lab() {
         .says("n1 is a1, n2 is a2, n3 is a3, init runs once on n1")
         .says("restart (a1 a2 a3); the whole service (dashboard)");
     assert!(read(&shell, "meta.json").contains(&digest(&shell, "etcd.tar")));
-    // etcd logs the variables that it does not know.
-    let files = files_without(&shell.path().join("runs"), &["not-for-reports", "pl4nted"]);
-    were_redacted(&files, &["n3/schism-compose.log"]);
+    files_without(&shell.path().join("runs"), &["not-for-reports"]);
     root::assert_nothing_left(shell.path());
+}
+
+#[test]
+#[ignore = "needs root, sshd, nft, etcd, etcdctl and docker-compose"]
+fn the_secrets_of_a_compose_file_reach_no_record() {
+    let (shell, _alone) = with_images(&["etcd"]);
+    // etcd logs the variables that it does not know.
+    let compose = "services:
+  db:
+    image: ./etcd.tar
+    command: --data-dir /var/lib/etcd --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://db:2379
+    env_file: more.env
+    environment: { ETCD_ROOT_PASSWORD: pl4nted-1, ETCD_OTHER_PASSWORD: '${OTHER}' }
+";
+    shell.write("compose.yaml", compose);
+    shell.write(".env", "OTHER=pl4nted-2\n");
+    shell.write("more.env", "ETCD_BACKUP_URL=s3://me:pl4nted-3@nowhere\n");
+    let run = "run etcd --compose compose.yaml --lab 1 --faults none --time 2s --rate 40/s";
+    shell.judged(&Vec::from_iter(run.split(' '))).code(0);
+    let files = files_without(&shell.path().join("runs"), &["pl4nted"]);
+    were_redacted(&files, &["schism-compose.log"]);
 }
 
 mod nightly {
