@@ -1,7 +1,8 @@
 //! The checker `redelivery`: a message is delivered, again and again, until a consumer acknowledges it.
 //!
 //! A queue looks empty while a message waits for its next delivery. So a message counts as gone only if nobody tried to acknowledge it,
-//! its last consumer has given up its connection, and fetches then found the queue empty for [`Redelivery::PATIENCE`].
+//! its last consumer has given it back or given up its connection, and fetches then found the queue empty for
+//! [`Redelivery::PATIENCE`]. A fetch without an answer may have taken the message, so that time then begins anew.
 //!
 //! The checker is **sound** if the system delivers again within that time. It is **incomplete**: an acknowledgement of unknown outcome
 //! settles its message, and deliveries after an acknowledgement are only counted. It takes O(n log n) time.
@@ -36,11 +37,22 @@ const PAUSE: Duration = Duration::from_secs(5);
 #[derive(Default)]
 struct Message {
     published: Option<usize>,
+    /// The first publish that may have taken effect.
+    sent: Option<usize>,
     deliveries: Vec<usize>,
+    /// The calls that gave it back.
+    returns: Vec<usize>,
     /// Whether a consumer may have acknowledged it.
     is_settled: bool,
     /// The first acknowledgement that succeeded.
     acked: Option<usize>,
+}
+
+/// The fetches that found a queue empty at the end.
+struct Quiet {
+    /// The time from which on no consumer can have been given a message.
+    from: Nanos,
+    last: usize,
 }
 
 impl Checker<Deliveries> for Redelivery {
@@ -59,8 +71,9 @@ impl Checker<Deliveries> for Redelivery {
     fn check(&self, history: &History<Deliveries>, _: Budget) -> Verdict {
         let (spans, words) = (history.spans(), Words(history));
         let mut messages: BTreeMap<(&Key, i64), Message> = BTreeMap::new();
-        // For each queue, the first and the last of the fetches that found it empty at the end.
-        let mut quiet: BTreeMap<&Key, (usize, usize)> = BTreeMap::new();
+        let mut quiet: BTreeMap<&Key, Quiet> = BTreeMap::new();
+        // For each queue, the time until which fetches without an answer may have taken messages.
+        let mut taken: BTreeMap<&Key, Nanos> = BTreeMap::new();
         // For each process, the calls with which it lost its connection.
         let mut partings: BTreeMap<Process, Vec<usize>> = BTreeMap::new();
         for (at, span) in spans.iter().enumerate() {
@@ -75,7 +88,10 @@ impl Checker<Deliveries> for Redelivery {
                 .extend(has_parted.then_some(at));
             match (&span.call, &span.outcome) {
                 (DeliveryCall::Publish(queue, value), outcome) => {
-                    let published = &mut messages.entry((queue, *value)).or_default().published;
+                    let Message {
+                        published, sent, ..
+                    } = messages.entry((queue, *value)).or_default();
+                    *sent = sent.or((!matches!(outcome, Outcome::Fail(_))).then_some(at));
                     if published
                         .is_none_or(|first| matches!(spans[first].outcome, Outcome::Fail(_)))
                         || matches!(outcome, Outcome::Ok(_))
@@ -84,11 +100,18 @@ impl Checker<Deliveries> for Redelivery {
                     }
                 }
                 (DeliveryCall::Fetch(queue, _), Outcome::Ok(given)) if given.is_empty() => {
-                    let (first, last) = quiet.entry(queue).or_insert((at, at));
-                    if span.start.since(spans[*last].start) > PAUSE {
-                        *first = at;
-                    }
-                    *last = at;
+                    let goes_on = |it: &&Quiet| span.start.since(spans[it.last].start) <= PAUSE;
+                    let from = quiet
+                        .get(queue)
+                        .filter(goes_on)
+                        .map_or(span.start, |it| it.from);
+                    let from = from.max(taken.get(queue).copied().unwrap_or_default());
+                    quiet.insert(queue, Quiet { from, last: at });
+                }
+                // Clients also record a lost answer as a failure, because the messages come again.
+                (DeliveryCall::Fetch(queue, _), Outcome::Fail(_) | Outcome::Info(_)) => {
+                    let until = taken.entry(queue).or_default();
+                    *until = span.end.unwrap_or(Nanos(u64::MAX)).max(*until);
                 }
                 (DeliveryCall::Fetch(queue, _), Outcome::Ok(given)) => {
                     quiet.remove(queue);
@@ -104,6 +127,13 @@ impl Checker<Deliveries> for Redelivery {
                     let message = messages.entry((queue, *value)).or_default();
                     message.is_settled = true;
                     message.acked = message.acked.or(answered(span).map(|_| at));
+                }
+                (DeliveryCall::Nack(queue, value), Outcome::Ok(_)) => {
+                    messages
+                        .entry((queue, *value))
+                        .or_default()
+                        .returns
+                        .push(at);
                 }
                 _ => {}
             }
@@ -128,8 +158,41 @@ impl Checker<Deliveries> for Redelivery {
             };
             after_ack += message.deliveries.iter().filter(is_late).count() as u64;
             let first = message.deliveries.first().copied();
-            let since = |at: usize| spans[at].end.unwrap_or(spans[at].start);
-            let (call, code, title, since): (_, _, _, Option<Nanos>) =
+            let earliest = message
+                .deliveries
+                .iter()
+                .min_by_key(|at| spans[**at].completed);
+            if let Some((&at, sent)) = earliest.zip(message.sent)
+                && spans[at].completed < Some(spans[sent].invoked)
+            {
+                let text = format!(
+                    "{} Its publish began only later, at {}.",
+                    got(at),
+                    spans[sent].start
+                );
+                findings.add("future-read", &[at, sent], || {
+                    told("message delivered before it was sent", text, CERTAIN)
+                });
+                continue;
+            }
+            let end = |at: usize| spans[at].end.unwrap_or(spans[at].start);
+            // Returns the call with which the consumer of a delivery stopped holding the message.
+            let release = |delivery: usize| {
+                let process = spans[delivery].process;
+                let after = |calls: &[usize]| calls.partition_point(|at| *at < delivery);
+                let (partings, returns) = (&partings[&process], &message.returns);
+                let returned = returns[after(returns)..]
+                    .iter()
+                    .find(|at| spans[**at].process == process);
+                partings
+                    .get(after(partings))
+                    .into_iter()
+                    .chain(returned)
+                    .min()
+                    .copied()
+            };
+            // The wait begins when the call `since` ends.
+            let (call, code, title, since) =
                 match (message.published.map(|at| (at, &spans[at].outcome)), first) {
                     (None, Some(at)) => {
                         let text = format!("{} Nobody ever tried to publish it.", got(at));
@@ -148,26 +211,42 @@ impl Checker<Deliveries> for Redelivery {
                     _ if message.is_settled => continue,
                     (_, Some(_)) => {
                         let last = *message.deliveries.last().expect("there is a first");
-                        let parting = partings[&spans[last].process].iter().find(|at| **at > last);
+                        // Of deliveries that overlap, any may have been the last.
+                        let may_be_last =
+                            |at: &&usize| spans[**at].completed > Some(spans[last].invoked);
+                        let holders = message.deliveries.iter().filter(may_be_last);
+                        let released: Option<Vec<_>> =
+                            holders.map(|at| Some((*at, release(*at)?))).collect();
+                        let latest = released
+                            .into_iter()
+                            .flatten()
+                            .max_by_key(|(_, at)| end(*at));
+                        let (call, since) = latest.unzip();
                         (
-                            last,
+                            call.unwrap_or(last),
                             "not-redelivered",
                             "message never came again",
-                            parting.map(|at| since(*at)),
+                            since,
                         )
                     }
                     (Some((at, Outcome::Ok(_))), None) => {
-                        (at, "lost-message", "lost message", Some(since(at)))
+                        (at, "lost-message", "lost message", Some(at))
                     }
                     _ => continue,
                 };
-            let waited = quiet.get(queue).zip(since).map(|(&(first, last), since)| {
-                (last, spans[last].start.since(spans[first].start.max(since)))
-            });
-            match waited.filter(|(_, waited)| *waited >= Self::PATIENCE) {
+            let waited = quiet
+                .get(queue)
+                .zip(since)
+                .map(|(&Quiet { from, last }, since)| {
+                    (since, last, spans[last].start.since(from.max(end(since))))
+                });
+            match waited.filter(|(.., waited)| *waited >= Self::PATIENCE) {
                 None => waiting += 1,
-                Some((last, waited)) => findings.add(code, &[call, last], || {
+                Some((since, last, waited)) => findings.add(code, &[call, last], || {
                     let what = match first {
+                        Some(_) if message.returns.contains(&since) => {
+                            format!("{} It gave the message back.", got(call))
+                        }
                         Some(_) => format!(
                             "{} It gave up its connection without an acknowledgement.",
                             got(call)
@@ -195,3 +274,6 @@ impl Checker<Deliveries> for Redelivery {
         })
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -142,7 +142,7 @@ impl Generator<Deliveries> for Working {
 struct Draining {
     known: Arc<Mutex<Known>>,
     clients: BTreeMap<Worker, Turn>,
-    /// The time of the last delivery, or of the last call that a client owed.
+    /// The time of the last delivery, of the last fetch whose answer may be lost, or of the last call that a client owed.
     progress: Nanos,
 }
 
@@ -187,7 +187,8 @@ impl Generator<Deliveries> for Draining {
         let (Some(call), Moment::Complete(outcome)) = (known.update(worker, event, true), &event.moment) else { return };
         let turn = self.clients.entry(worker).or_default();
         let has_brought = matches!(outcome, Outcome::Ok(given) if !given.is_empty());
-        if has_brought || turn.done <= known.queues {
+        let may_have_taken = Consumers::is_read(&call) && !matches!(outcome, Outcome::Ok(_)) && turn.failures < TRIES;
+        if has_brought || may_have_taken || turn.done <= known.queues {
             self.progress = event.time;
         }
         if !matches!(call, DeliveryCall::Ack(..)) {
@@ -241,7 +242,7 @@ impl Workload for Consumers {
     /// Adds all calls about the same messages, the ends of their consumers' connections, and an empty fetch for each second at the end.
     fn alone(whole: &History<Deliveries>, part: History<Deliveries>, _: &Assumed) -> (History<Deliveries>, Option<String>) {
         let about = |span: &Span<Deliveries>| match (&span.call, &span.outcome) {
-            (DeliveryCall::Publish(_, message) | DeliveryCall::Ack(_, message), _) => vec![*message],
+            (DeliveryCall::Publish(_, message) | DeliveryCall::Ack(_, message) | DeliveryCall::Nack(_, message), _) => vec![*message],
             (_, Outcome::Ok(given)) => given.clone(),
             _ => Vec::new(),
         };

@@ -205,7 +205,7 @@ pub(super) fn consumers() -> Vec<Row> {
         row(
             "not-redelivered",
             "a message never came again",
-            "a consumer gave up its connection without acknowledging a message, and nobody was given that message again",
+            "a consumer gave a message back, or gave up its connection without acknowledging it, and nobody was given that message again",
             "fetch → [1, 2] · ack 2 · reconnect · fetch → [], for 40 s",
             "an acknowledgement that is taken for all earlier messages; a new leader that lacks the state of a consumer; a limit on deliveries",
         ),
@@ -215,6 +215,13 @@ pub(super) fn consumers() -> Vec<Row> {
             "an accepted message was never delivered",
             "publish 1 · fetch → [], for 40 s",
             "an acknowledgement before the message is on disk or on a majority; a consumer that is stuck",
+        ),
+        row(
+            "future-read",
+            "message delivered before it was sent",
+            "a fetch ended with a message before its publish began",
+            "fetch → [1], ends · publish 1",
+            "messages left over from an earlier run; an answer that is attributed to the wrong call",
         ),
     ]
 }
