@@ -1,5 +1,7 @@
 //! Finds the dependencies between transactions, each with the row and the step that it comes from.
 
+use std::collections::BTreeMap;
+
 use history::{
     History, Outcome,
     ops::{Predicates, RowOp, RowStep, TableRow},
@@ -9,11 +11,19 @@ use super::{
     Shown,
     tell::Teller,
     versions::{Row, Versions},
+    view::View,
 };
 use crate::txn::{
-    Anomaly,
+    Anomaly, Level, Tier,
     graph::{Edge, Label},
 };
+
+/// For each tier, the label of an edge to a transaction that must have seen the write of the first.
+const SAW: [Label; 3] = [Label::Wr, Label::WwSession, Label::WwRealtime];
+/// For each tier, the label of an edge from a reader to a transaction that must have seen or made a later version.
+const OVERTAKEN: [Label; 3] = [Label::Rw, Label::RwSession, Label::RwRealtime];
+/// The largest number of transactions beyond a row's last version that are compared with each of its readers.
+const BEYOND: usize = 8;
 
 /// An edge with its reason. A predicate anti-dependency has the label [`Label::RwNext`].
 #[derive(Debug, Clone, Copy)]
@@ -25,6 +35,8 @@ pub(super) struct Link {
     pub(super) version: u32,
     /// The step that did not find the row, if the edge comes from a predicate.
     pub(super) missed_by: Option<u32>,
+    /// Whether the edge leads to a transaction that is beyond the row's last version. `version` is then that last one.
+    pub(super) is_beyond: bool,
 }
 
 impl Link {
@@ -43,23 +55,25 @@ pub(super) struct Dependencies {
     pub(super) missed: u64,
     /// How often several gaps explain it.
     pub(super) unplaced: u64,
+    /// The reads of the last version of a row with unseen writes: the row, and the reader.
+    last_reads: Vec<(u32, u32)>,
+    /// For each row, the first transactions that are beyond its last version, with the tier that proves it and the step that missed it.
+    beyond: BTreeMap<u32, Vec<(u32, Tier, Option<u32>)>>,
 }
 
 /// The state of the transaction that is being looked at.
 struct Reader<'h> {
-    txn: u32,
-    /// For each transaction, the last one that was found to depend on it.
-    depends: Vec<u32>,
+    view: View<'h>,
     /// The rows that it has written so far, with their amounts. A deleted row has none.
     own: Vec<(u32, &'h [i64])>,
 }
 
 impl Dependencies {
-    /// With `whole_snapshots`, a transaction is taken to see all writes of the transactions that it depends on.
+    /// Some of the dependencies rest on what a transaction must see at this level.
     pub(super) fn new(
         history: &History<Predicates>,
         versions: &Versions,
-        whole_snapshots: bool,
+        level: Level,
         teller: &mut Teller<'_>,
     ) -> Self {
         let mut all = Self::default();
@@ -69,31 +83,31 @@ impl Dependencies {
             }
         }
         let mut reader = Reader {
-            txn: 0,
-            depends: vec![u32::MAX; history.spans().len()],
+            view: View::new(history, versions, level),
             own: Vec::new(),
         };
         for (span, txn) in history.spans().iter().zip(0..) {
+            if !versions.committed[txn as usize] {
+                continue;
+            }
+            reader.view.turn_to(txn, versions);
+            reader.own.clear();
             let Outcome::Ok(ret) = &span.outcome else {
+                all.unseen_writes(&reader.view, &span.call, versions);
                 continue;
             };
-            reader.txn = txn;
-            reader.own.clear();
-            for (step, rows) in span.call.iter().zip(ret).filter(|_| whole_snapshots) {
-                for (id, amounts) in rows {
-                    let row = versions
-                        .find(step.group, *id)
-                        .map(|place| &versions.rows[place as usize]);
-                    for writer in row
-                        .iter()
-                        .flat_map(|row| row.writers.iter().take(amounts.len()))
-                    {
-                        reader.depends[*writer as usize] = txn;
-                    }
-                }
-            }
             for ((step, rows), at) in span.call.iter().zip(ret).zip(0..) {
                 all.step(&mut reader, (step, at), rows, versions, teller);
+            }
+        }
+        for (place, reader) in std::mem::take(&mut all.last_reads) {
+            let row = &versions.rows[place as usize];
+            for (txn, tier, missed_by) in all.beyond.get(&place).cloned().unwrap_or_default() {
+                all.add_beyond(
+                    (reader, txn, OVERTAKEN[tier as usize]),
+                    (row, place),
+                    missed_by,
+                );
             }
         }
         all
@@ -121,7 +135,55 @@ impl Dependencies {
                 row,
                 version: version as u32,
                 missed_by,
+                is_beyond: false,
             });
+        }
+    }
+
+    fn add_beyond(
+        &mut self,
+        edge: (u32, u32, Label),
+        (row, place): (&Row, u32),
+        missed_by: Option<u32>,
+    ) {
+        let count = self.links.len();
+        self.add(edge, (place, row.versions.len() - 1), missed_by);
+        if let Some(link) = self.links.get_mut(count) {
+            link.is_beyond = true;
+        }
+    }
+
+    /// Notes that a transaction is beyond the last version of a row: it follows the writer and the readers of that version.
+    fn go_beyond(
+        &mut self,
+        (txn, tier): (u32, Tier),
+        (row, place): (&Row, u32),
+        missed_by: Option<u32>,
+    ) {
+        let writer = row.versions[row.versions.len() - 1].txn;
+        self.add_beyond((writer, txn, SAW[tier as usize]), (row, place), missed_by);
+        let first = self.beyond.entry(place).or_default();
+        if first.len() < BEYOND {
+            first.push((txn, tier, missed_by));
+        }
+    }
+
+    /// Adds the edges of a transaction that committed without an answer. If it saw the insert of a row, each of its writes to
+    /// that row changed it or found it deleted.
+    fn unseen_writes(&mut self, view: &View<'_>, steps: &[RowStep], versions: &Versions) {
+        for step in steps.iter().filter(|step| step.writes()) {
+            let place = versions
+                .find(step.group, step.ids().0)
+                .expect("each write has a row");
+            let row = &versions.rows[place as usize];
+            let saw_insert = |tier: &Tier| view.newest_seen(&row.versions, *tier) > 0;
+            if let Some(tier) = view
+                .tiers()
+                .find(saw_insert)
+                .filter(|_| !row.writers.contains(&view.txn))
+            {
+                self.go_beyond((view.txn, tier), (row, place), None);
+            }
         }
     }
 
@@ -133,7 +195,7 @@ impl Dependencies {
         versions: &Versions,
         teller: &mut Teller<'_>,
     ) {
-        let txn = reader.txn;
+        let txn = reader.view.txn;
         if let RowOp::Insert(id, amount) = &step.op {
             let place = versions
                 .find(step.group, *id)
@@ -191,8 +253,20 @@ impl Dependencies {
                 (RowOp::Update(..), Some(amounts)) => reader.own.push((place, amounts)),
                 (RowOp::Delete(_), Some(_)) => reader.own.push((place, &[])),
                 _ if own.is_some() || row.versions.is_empty() => {}
-                (_, Some(amounts)) => self.read(txn, (row, place), amounts.len(), teller),
-                (_, None) => self.miss(reader, (*step, at), (row, place)),
+                (_, Some(amounts)) => {
+                    reader.view.note(place, amounts);
+                    self.read(txn, (row, place), amounts.len(), teller);
+                }
+                (_, None) if reader.view.has_lost(*step, (row, place)) => {
+                    let words = || {
+                        format!(
+                            "T1 had read {}, and then its step \"{step}\" did not find it.",
+                            row.name()
+                        )
+                    };
+                    teller.incident(Shown::Item(Anomaly::NonRepeatableRead), &[txn], &words);
+                }
+                (_, None) => self.miss(&reader.view, (*step, at), (row, place)),
             }
             if let (None, Ok(Some(before))) = (own, before)
                 && row
@@ -241,12 +315,14 @@ impl Dependencies {
         self.add((row.versions[at].txn, txn, Label::Wr), (place, at), None);
         if let Some(next) = row.versions.get(at + 1) {
             self.add((txn, next.txn, Label::Rw), (place, at + 1), None);
+        } else if !row.unseen.is_empty() {
+            self.last_reads.push((place, txn));
         }
     }
 
     /// Adds the edges of a step that did not find a row.
-    fn miss(&mut self, reader: &Reader<'_>, (step, at): (RowStep, u32), (row, place): (&Row, u32)) {
-        let txn = reader.txn;
+    fn miss(&mut self, view: &View<'_>, (step, at): (RowStep, u32), (row, place): (&Row, u32)) {
+        let txn = view.txn;
         // The step came before the transaction's own write, if there is one.
         let own = row.versions.iter().position(|version| version.txn == txn);
         let versions = &row.versions[..own.unwrap_or(row.versions.len())];
@@ -255,41 +331,49 @@ impl Dependencies {
                 .value
                 .is_some_and(|value| step.matches(row.id, value))
         };
-        let Some(last_match) = (0..versions.len()).rfind(|at| matches(*at)) else {
+        if !(0..versions.len()).any(matches) {
             return;
-        };
-        let is_open = last_match + 1 < versions.len();
-        let may_be_open = !is_open && own.is_none() && row.may_have_left(step);
-        let ends_gap = |at: &usize| matches(*at) && !matches(at - 1);
-        let last_end = (1..versions.len())
-            .rfind(ends_gap)
+        }
+        let reach = view.reach(versions, place);
+        let last_gap = (0..reach)
+            .rfind(|at| !matches(*at))
             .expect("the first version does not match");
-        if !is_open && !may_be_open {
+        let may_be_beyond = reach == row.versions.len()
+            && view.found(place).is_none()
+            && matches(reach - 1)
+            && row.may_have_left(step, |writer| !view.precedes(writer));
+        if let Some(end) = (last_gap..versions.len())
+            .find(|at| matches(*at))
+            .filter(|_| !may_be_beyond)
+        {
             self.add(
-                (txn, versions[last_end].txn, Label::RwNext),
-                (place, last_end),
+                (txn, versions[end].txn, Label::RwNext),
+                (place, end),
                 Some(at),
             );
         }
-        let seen = (1..versions.len())
-            .rfind(|at| reader.depends[versions[*at].txn as usize] == txn)
-            .unwrap_or(0);
-        // The gap that the step saw at the earliest: the one around or after the newest version that it depends on.
-        let first = (seen..versions.len()).find(|at| !matches(*at));
-        let begin = first.map(|first| (0..first).rfind(|at| matches(*at)).map_or(0, |at| at + 1));
-        if let Some(begin @ 1..) = begin {
-            self.add(
-                (versions[begin].txn, txn, Label::Wr),
-                (place, begin),
-                Some(at),
-            );
+        // The beginning of the gap that the step saw at the earliest: the one around or after the newest version that it must see.
+        let mut begin = 0;
+        for tier in view.tiers() {
+            let Some(first) = (view.newest_seen(versions, tier)..reach).find(|at| !matches(*at))
+            else {
+                if may_be_beyond {
+                    self.go_beyond((txn, tier), (row, place), Some(at));
+                }
+                begin = reach;
+                break;
+            };
+            let later = (0..first).rfind(|at| matches(*at)).map_or(0, |at| at + 1);
+            if later > begin {
+                begin = later;
+                self.add(
+                    (versions[begin].txn, txn, SAW[tier as usize]),
+                    (place, begin),
+                    Some(at),
+                );
+            }
         }
-        let later_gaps = first.map_or(0, |first| {
-            (first + 1..versions.len())
-                .filter(|at| !matches(*at) && matches(at - 1))
-                .count()
-        });
-        match later_gaps > 0 || may_be_open {
+        match (begin..last_gap).any(matches) || may_be_beyond && begin < reach {
             true => self.unplaced += 1,
             false => self.missed += 1,
         }

@@ -2,7 +2,7 @@
 //! enter and leave a predicate more often than in the workload.
 
 use history::{
-    History, Outcome, Span,
+    History, Outcome, Process, Reason, Span,
     ops::{Predicates, RowOp, RowStep, Table},
 };
 use rand::{RngExt, SeedableRng};
@@ -68,6 +68,53 @@ fn history(seed: u64, only_inserts: bool) -> History<Predicates> {
             ret
         })
     })
+}
+
+/// Returns the history of a serial store with three rows, in which many outcomes are unknown. For two seeds in three, the store sometimes
+/// skips a step, or hides a row from it.
+fn doubtful(seed: u64) -> History<Predicates> {
+    let mut rng = Pcg64Mcg::seed_from_u64(seed);
+    let (mut table, mut ids, mut amounts) = (Table::default(), 0, 0);
+    let ask = |rng: &mut Pcg64Mcg, _| {
+        let is_first = ids == 0;
+        let step = |_| {
+            amounts += 1;
+            let id = rng.random_range(0..3);
+            let op = match rng.random_range(0..10) {
+                kind if is_first || kind == 0 => {
+                    ids += 1;
+                    RowOp::Insert(ids - 1, 5)
+                }
+                1 => RowOp::Get(id),
+                2 | 3 => RowOp::Range(0, 9),
+                4 | 5 => RowOp::Where(3 * id, 30),
+                6 => RowOp::Delete(id),
+                _ => RowOp::Update(id, if rng.random() { amounts } else { -amounts }),
+            };
+            RowStep::new(0, op)
+        };
+        (0..2).map(step).collect()
+    };
+    let flaws = if seed.is_multiple_of(3) { 0.0 } else { 0.1 };
+    let history = play::<Predicates, _>(&mut rng, (2, 6), ask, |rng, call| {
+        let run = |step: &RowStep| match (rng.random_bool(flaws), step.op) {
+            (true, RowOp::Insert(..)) | (false, _) => table.apply(*step),
+            (true, _) => table.clone().apply(*step).into_iter().skip(1).collect(),
+        };
+        Some(call.iter().map(run).collect())
+    });
+    let blur = |(span, process): (&Span<Predicates>, u32)| match rng.random_bool(0.25) {
+        true => Span {
+            outcome: Outcome::Info(Reason::new("timeout")),
+            process: Process(process),
+            ..span.clone()
+        },
+        false => span.clone(),
+    };
+    History::of_spans(
+        history.nodes().clone(),
+        history.spans().iter().zip(100..).map(blur).collect(),
+    )
 }
 
 /// Returns whether the transactions that are `left` can follow these commits, each of which is a state with the transaction that made it.
@@ -176,6 +223,39 @@ fn each_finding_is_real_and_most_violations_are_found() {
         found * 10 > violations * 8 && violations * 10 > sound && sound * 10 > violations,
         "{found} of {violations}; {sound} sound"
     );
+}
+
+#[test]
+fn with_many_unknown_outcomes_each_finding_is_real_and_most_violations_are_found() {
+    let (mut found, mut violations) = (0, 0);
+    for seed in 0..cases(200) {
+        let history = doubtful(seed);
+        let verdict = |level| Phantoms::expecting(level).check(&history, Budget::default());
+        for level in SEARCHED {
+            let (fails, is_violated) = both(level, &history);
+            assert!(
+                is_violated || !fails,
+                "seed {seed}, {level}: {:?}",
+                verdict(level)
+            );
+            (found, violations) = (
+                found + u32::from(fails),
+                violations + u32::from(is_violated),
+            );
+            // The levels without a search of their own allow what a stronger one allows.
+            let weaker: &[Level] = match level {
+                Level::SnapshotIsolation => {
+                    &[Level::ParallelSnapshotIsolation, Level::ReadCommitted]
+                }
+                Level::Serializable => &[Level::RepeatableRead],
+                _ => &[],
+            };
+            for weaker in weaker.iter().filter(|_| !is_violated) {
+                assert_ne!(verdict(*weaker).word(), "fail", "seed {seed}, {weaker}");
+            }
+        }
+    }
+    assert!(found * 10 > violations * 8, "{found} of {violations}");
 }
 
 #[test]

@@ -9,6 +9,12 @@
 //! - The read comes before the write that ends the last gap. That is a predicate anti-dependency.
 //! - If the reader depends on a write that ends a gap, it saw a later gap, or else there is a cycle with one anti-dependency. So at the
 //!   levels that exclude such cycles, the read comes after the write that begins the next gap. That is a predicate read-dependency.
+//! - At those levels, the read saw no gap after a version that its transaction read. If the level keeps the order of sessions or of real
+//!   time, that order also rules out gaps, on both sides.
+//!
+//! **Writes of unknown outcome** that nobody saw can only follow a row's last version. At those levels, a transaction is *beyond* that
+//! version if only such a write explains why it missed the row, or if it made such a write, committed, and must have seen the insert. It
+//! then comes after the writer and the readers of the last version.
 //!
 //! The workload moves each row into the predicates only, or out of them only, so that one gap remains. A read of an absent row by its
 //! key is a predicate read, too.
@@ -21,6 +27,7 @@ mod dependencies;
 mod differential;
 mod tell;
 mod versions;
+mod view;
 
 use history::{History, Outcome, ops::Predicates};
 
@@ -178,8 +185,7 @@ impl Checker<Predicates> for Phantoms {
         let spans = history.spans();
         let mut teller = Teller::new(history, self.expected);
         let versions = Versions::new(history, &mut teller);
-        let whole_snapshots = self.expected.implies(Level::ParallelSnapshotIsolation);
-        let known = Dependencies::new(history, &versions, whole_snapshots, &mut teller);
+        let known = Dependencies::new(history, &versions, self.expected, &mut teller);
         let (orders, nodes) = orders(history, &versions.committed);
         let is_ok = |txn: u32| matches!(spans[txn as usize].outcome, Outcome::Ok(_));
         let mut undecided = Vec::new();
@@ -339,6 +345,121 @@ mod tests {
         assert_eq!(with(&format!("{delete} fail")), "G-single-predicate");
         assert_eq!(with(r#"[["delete",0,1]] -> [[[1,[5]]]]"#), "pass");
         assert_eq!(with(r#"[["delete",0,1]] info"#), "pass");
+    }
+
+    const FILL: &str = r#"[["insert",0,1,5],["insert",0,2,6]] -> [[],[]]"#;
+
+    /// Judges transactions that run one after the other, each in the process with its number.
+    fn in_turn(level: Level, txns: &[(u32, &str)]) -> Vec<String> {
+        let line = |(at, (process, txn)): (usize, &(u32, &str))| {
+            format!("p{process}: {}|-transact {txn}-|\n", " ".repeat(150 * at))
+        };
+        let drawing = String::from_iter(txns.iter().enumerate().map(line));
+        codes(
+            Phantoms::expecting(level)
+                .check(&dsl::parse(&drawing).expect("a drawing"), Budget::default()),
+        )
+    }
+
+    #[test]
+    fn a_transaction_of_unknown_outcome_is_seen_whole_or_not_at_all() {
+        let half = r#"[["range",0,0,9]] -> [[[1,[5,3]],[2,[6]]]]"#;
+        for other in [r#"["update",0,2,4]"#, r#"["delete",0,2]"#] {
+            let both = format!(r#"[["update",0,1,3],{other}] info"#);
+            assert_eq!(
+                first(Level::SnapshotIsolation, &[FILL, &both, half]),
+                "G-single"
+            );
+            assert_eq!(first(Level::ReadCommitted, &[FILL, &both, half]), "pass");
+            assert_eq!(
+                first(Level::StrictSerializable, &[FILL, &both, READ]),
+                "pass"
+            );
+        }
+        let twice = r#"[["update",0,1,3],["update",0,1,4]] info"#;
+        assert_eq!(first(Level::ReadCommitted, &[FILL, twice, half]), "G1b");
+    }
+
+    #[test]
+    fn an_unseen_update_is_demanded_only_if_its_transaction_must_have_seen_the_row() {
+        let unknown = r#"[["insert",0,3,7],["update",0,2,4]] info"#;
+        let read = r#"[["range",0,2,9]] -> [[[2,[6]],[3,[7]]]]"#;
+        let by = |level, process| in_turn(level, &[(0, FILL), (process, unknown), (2, read)]);
+        assert_eq!(by(Level::StrictSerializable, 1), ["G-single-realtime"]);
+        assert_eq!(by(Level::StrongSessionSerializable, 1), ["pass"]);
+        assert_eq!(
+            by(Level::StrongSessionSerializable, 0),
+            ["G-single-session"]
+        );
+        assert_eq!(by(Level::Serializable, 0), ["pass"]);
+    }
+
+    #[test]
+    fn a_write_of_unknown_outcome_does_not_explain_a_row_that_is_still_there() {
+        let (delete, lacks) = (
+            r#"[["delete",0,1]] info"#,
+            r#"[["where",0,0,9]] -> [[[2,[6]]]]"#,
+        );
+        let both = r#"[["where",0,0,9],["get",0,1]] -> [[[2,[6]]],[[1,[5]]]]"#;
+        assert_eq!(
+            first(Level::SnapshotIsolation, &[FILL, delete, both]),
+            "G-single-predicate"
+        );
+        let back = [(0, FILL), (1, delete), (2, lacks), (3, READ)];
+        assert_eq!(
+            in_turn(Level::StrictSerializable, &back),
+            ["G-single-predicate-realtime"]
+        );
+        assert_eq!(in_turn(Level::Serializable, &back), ["pass"]);
+        let gone = [(0, FILL), (1, delete), (2, READ), (3, lacks)];
+        assert_eq!(in_turn(Level::StrictSerializable, &gone), ["pass"]);
+    }
+
+    #[test]
+    fn sessions_and_real_time_say_on_which_side_of_its_life_a_row_was_absent() {
+        let absent = r#"[["get",0,1]] -> [[]]"#;
+        for delete in [
+            r#"[["delete",0,1]] -> [[[1,[5]]]]"#,
+            r#"[["delete",0,1]] info"#,
+        ] {
+            let by = |level, process| {
+                in_turn(
+                    level,
+                    &[
+                        (0, FILL),
+                        (process, absent),
+                        (process, delete),
+                        (2, r#"[["get",0,2]] -> [[[2,[6]]]]"#),
+                    ],
+                )
+            };
+            assert_eq!(
+                by(Level::StrictSerializable, 1),
+                ["G-single-predicate-realtime"]
+            );
+            assert_eq!(by(Level::StrongSessionSerializable, 1), ["pass"]);
+            assert_eq!(
+                by(Level::StrongSessionSerializable, 0),
+                ["G-single-predicate-session"]
+            );
+        }
+    }
+
+    #[test]
+    fn at_repeatable_read_a_row_that_was_read_stays() {
+        let delete = r#"[["delete",0,1]] -> [[[1,[5]]]]"#;
+        for second in [r#"["get",0,1]"#, r#"["where",0,5,5]"#] {
+            let twice = format!(r#"[["get",0,1],{second}] -> [[[1,[5]]],[]]"#);
+            assert_eq!(
+                first(Level::RepeatableRead, &[FILL, delete, &twice]),
+                "non-repeatable-read"
+            );
+            assert_eq!(
+                first(Level::RepeatableRead, &[FILL, &twice]),
+                "non-repeatable-read"
+            );
+            assert_eq!(first(Level::ReadCommitted, &[FILL, delete, &twice]), "pass");
+        }
     }
 
     #[test]

@@ -10,7 +10,7 @@ use super::{
     versions::Versions,
 };
 use crate::{
-    Finding, Precedence,
+    Dependency, Finding, Precedence,
     findings::{CERTAIN, UNLESS_MISREPORTED},
     txn::{Anomaly, Level, graph::Label},
     words::Words,
@@ -119,7 +119,10 @@ impl<'h> Teller<'h> {
             order.push(Precedence {
                 before: before.invoked,
                 after: after.invoked,
-                kind: label.dependency(),
+                kind: match label {
+                    Label::WwSession | Label::WwRealtime => Dependency::Wr,
+                    _ => label.dependency(),
+                },
                 because,
             });
         }
@@ -155,12 +158,37 @@ impl<'h> Teller<'h> {
             (Some(old), Some(value)) => format!("changed {what} from {old} to {value}"),
         };
         let step = |txn, at: u32| self.span(txn).call[at as usize];
+        let seen = match link.edge.label {
+            Label::WwSession | Label::RwSession => "followed, in its process,",
+            Label::WwRealtime | Label::RwRealtime => "began after the end of",
+            _ => "saw work of",
+        };
+        if link.is_beyond {
+            let first = match link.edge.label.is_rw() {
+                true => format!("{a} read {name} in the last state that anybody saw"),
+                false => format!(
+                    "{a} {}, which is the last write to it that anybody saw",
+                    did(&name)
+                ),
+            };
+            return match link.missed_by {
+                Some(at) => format!(
+                    "{first}. {b} did not find the row in its step \"{}\", although it {seen} a transaction that had made the row match or \
+                     kept it so. Only a later write of unknown outcome explains that",
+                    step(link.edge.to, at)
+                ),
+                None => format!(
+                    "{first}. {b} committed, since other work of it was seen. It {seen} a writer of the row, so its own write to the row \
+                     came later"
+                ),
+            };
+        }
         match (link.edge.label, link.missed_by) {
             (Label::Ww, _) => format!("{a} wrote {name}, and then {b} {}", did("it")),
             (Label::Wr, None) => format!("{a} {}, and {b} read that", did(&name)),
             (_, None) => format!("{a} read {name} as it was before {b} {}", did("it")),
-            (Label::Wr, Some(at)) => format!(
-                "{b} did not find {name} in its step \"{}\", although it saw work of a transaction that had made the row match or kept it \
+            (Label::Wr | Label::WwSession | Label::WwRealtime, Some(at)) => format!(
+                "{b} did not find {name} in its step \"{}\", although it {seen} a transaction that had made the row match or kept it \
                  so, and the row stopped matching only when {a} {}",
                 step(link.edge.to, at),
                 did("it")

@@ -36,10 +36,8 @@ pub(super) struct Row {
     pub(super) writers: Vec<u32>,
     /// The versions. Empty if the reads of the row contradict each other.
     pub(super) versions: Vec<Version>,
-    /// Whether writes of unknown outcome may have deleted the row after its last version.
-    may_be_gone: bool,
-    /// The lowest and the highest value that such writes may have given it.
-    may_reach: (i64, i64),
+    /// The updates and deletes of unknown outcome that nobody saw. They can only have followed the last version.
+    pub(super) unseen: Vec<(u32, RowOp)>,
 }
 
 impl Row {
@@ -48,10 +46,18 @@ impl Row {
         format!("row {}.{}", self.group, self.id)
     }
 
-    /// Returns whether a version that nobody saw may follow the last one, and may not match a step.
-    pub(super) fn may_have_left(&self, step: RowStep) -> bool {
-        let (lowest, highest) = self.may_reach;
-        self.may_be_gone || !step.matches(self.id, lowest) || !step.matches(self.id, highest)
+    /// Returns whether unseen writes may have left the row so that a step does not find it. Only the writers that `counts` accepts count.
+    pub(super) fn may_have_left(&self, step: RowStep, counts: impl Fn(u32) -> bool) -> bool {
+        let value = RowStep::value(&self.amounts);
+        let (mut lowest, mut highest) = (value, value);
+        for (_, op) in self.unseen.iter().filter(|(txn, _)| counts(*txn)) {
+            let RowOp::Update(_, amount) = *op else {
+                return true;
+            };
+            lowest = lowest.saturating_add(amount.min(0));
+            highest = highest.saturating_add(amount.max(0));
+        }
+        !step.matches(self.id, lowest) || !step.matches(self.id, highest)
     }
 }
 
@@ -265,7 +271,25 @@ impl Row {
         Some(deleter)
     }
 
-    /// Makes the versions, and notes what the writes that nobody saw may have done.
+    /// Adds the later writes of the last writer, which found its own row. Returns that writer if it deleted the row.
+    fn finish_last_writer(&mut self) -> Option<u32> {
+        let (writer, last) = (*self.writers.last()?, *self.amounts.last()?);
+        let made = match self.amounts.len() {
+            1 => RowOp::Insert(self.id, last),
+            _ => RowOp::Update(self.id, last),
+        };
+        let own = self.writes.iter().filter(|(txn, _)| *txn == writer);
+        for (_, op) in own.skip_while(|(_, op)| *op != made).skip(1) {
+            let RowOp::Update(_, amount) = *op else {
+                return Some(writer);
+            };
+            self.amounts.push(amount);
+            self.writers.push(writer);
+        }
+        None
+    }
+
+    /// Makes the versions, and notes the writes that nobody saw.
     fn complete(
         &mut self,
         deleter: Option<u32>,
@@ -280,6 +304,7 @@ impl Row {
                 (self.amounts, self.writers) = (vec![amount], vec![txn]);
             }
         }
+        let deleter = deleter.or_else(|| self.finish_last_writer());
         self.versions = vec![Version {
             txn: NOBODY,
             length: 0,
@@ -300,23 +325,13 @@ impl Row {
             self.versions.pop_if(|last| last.txn == version.txn);
             self.versions.push(version);
         }
-        let value = RowStep::value(&self.amounts);
-        self.may_reach = (value, value);
-        for &(txn, op) in &self.writes {
-            let (lowest, highest) = &mut self.may_reach;
-            match op {
-                _ if !matches!(history.spans()[txn as usize].outcome, Outcome::Info(_)) => {}
-                RowOp::Delete(_) => self.may_be_gone = true,
-                RowOp::Update(_, amount)
-                    if !self.amounts.iter().skip(1).any(|it| *it == amount) =>
-                {
-                    (*lowest, *highest) = (
-                        lowest.saturating_add(amount.min(0)),
-                        highest.saturating_add(amount.max(0)),
-                    );
+        let is_unseen = |(txn, op): &(u32, RowOp)| {
+            matches!(history.spans()[*txn as usize].outcome, Outcome::Info(_))
+                && match op {
+                    RowOp::Update(_, amount) => !self.amounts.iter().skip(1).any(|it| it == amount),
+                    _ => matches!(op, RowOp::Delete(_)),
                 }
-                _ => {}
-            }
-        }
+        };
+        self.unseen = self.writes.iter().copied().filter(is_unseen).collect();
     }
 }
