@@ -63,7 +63,11 @@ exec /usr/sbin/tc "$@"
         let Ask::On { command: state, .. } = &action.probe.ask else {
             panic!("the probe must be a command on a node");
         };
-        for own in [None, Some("root handle 7: tbf rate 1gbit burst 1mb limit 1mb"), Some("clsact")] {
+        for own in [
+            None,
+            Some("root handle 7: tbf rate 1gbit burst 1mb limit 1mb"),
+            Some("clsact"),
+        ] {
             if let Some(own) = own {
                 world.spaces[1].run(&format!("tc qdisc add dev eth0 {own}"));
             }

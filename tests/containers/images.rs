@@ -133,10 +133,7 @@ fn an_image_without_a_shell_takes_the_faults_of_a_lab_and_an_upgrade() {
 fn the_members_of_a_compose_file_run_in_a_lab() {
     let (shell, _alone) = with_images(&["etcd"]);
     with_compose(&shell);
-    shell.write(
-        ".env",
-        "WORD=not-for-reports\nSTEP=put formed yes\n",
-    );
+    shell.write(".env", "WORD=not-for-reports\nSTEP=put formed yes\n");
     let run = |lab| {
         [
             "run",

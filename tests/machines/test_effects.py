@@ -4,7 +4,7 @@ import json
 import re
 
 import pytest
-from rig import ask, await_boot, clock_error, eventually, on, sequence, start
+from rig import ask, await_boot, clock_error, eventually, everywhere, on, sequence, start
 
 DATA = "/var/lib/schism-etcd/data"
 TOOLS = rf"""
@@ -114,10 +114,13 @@ def test_a_qdisc_that_is_in_the_way_is_refused_beforehand(schism, prepare):
     assert "eth1 has an ingress qdisc" in schism({"faults": "packets"}).ends(2)
 
 
+def boots():
+    """Returns the time of each guest's boot according to its wall clock, which only a step of the clock changes."""
+    return [int(time) for time in everywhere("sed -n 's/^btime //p' /proc/stat")]
+
+
 def test_machine_clocks_beside_chrony_timesyncd_and_nothing(schism, prepare):
     prepare("[ $n = 1 ] || systemctl stop chrony; [ $n != 2 ] || systemctl start systemd-timesyncd", "systemctl stop systemd-timesyncd; systemctl start chrony")
-    # The time of the boot according to the wall clock, which only a step of the clock changes.
-    boots = lambda: [int(on(guest, "sed -n 's/^btime //p' /proc/stat")) for guest in (1, 2, 3)]  # noqa: E731
     before = boots()
     run = schism(sequence(*({"clock": {"at": "all", "machine": True, "how": how, "by": "300s"}} for how in ["ahead", "back"])))
     for number, shift in enumerate([300, -300]):

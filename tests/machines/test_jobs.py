@@ -68,9 +68,13 @@ rm -rf /var/cache/schism
 @pytest.fixture
 def thin_uplink():
     """Lets schism send 10 Mbit/s to all guests together. Returns a function that counts the bytes."""
-    subprocess.run("tc qdisc add dev net0 root tbf rate 10mbit burst 32kb latency 50ms".split(), check=True)
-    yield lambda: json.loads(subprocess.check_output("tc -s -j qdisc show dev net0".split()))[0]["bytes"]
-    subprocess.run("tc qdisc del dev net0 root".split(), check=True)
+
+    def qdisc(verb, *words):
+        return subprocess.check_output(["tc", "-s", "-j", "qdisc", verb, "dev", "net0", "root", *words])
+
+    qdisc("add", "tbf", "rate", "10mbit", "burst", "32kb", "latency", "50ms")
+    yield lambda: json.loads(qdisc("show"))[0]["bytes"]
+    qdisc("del")
 
 
 def test_at_100_ms_and_10_mbit_the_helper_travels_once_and_faults_need_no_login(schism, prepare, thin_uplink, place):

@@ -189,6 +189,15 @@ impl Scene<'_> {
         (self.stations.iter()).position(|it| it.addresses.contains(&address))
     }
 
+    /// Returns whether a server on any node runs this program. One that has just been started may not be known as a server yet.
+    fn is_server(&self, program: &str) -> bool {
+        let listeners = self.stations.iter().flat_map(|it| it.sockets.listeners());
+        let mut holders = listeners
+            .filter(|it| it.is_servers)
+            .flat_map(|it| &it.holder);
+        holders.any(|(_, name)| name == program)
+    }
+
     fn routes(&self) -> Vec<Route> {
         let mut routes = Vec::new();
         for (from, station) in self.stations.iter().enumerate() {
@@ -237,7 +246,8 @@ impl Scene<'_> {
         let Some((process, program)) = relay.and_then(|it| it.holder.as_ref()) else {
             return;
         };
-        if relays.len() >= RELAYS || relays.contains(&(there, *process)) {
+        if relays.len() >= RELAYS || relays.contains(&(there, *process)) || self.is_server(program)
+        {
             return;
         }
         relays.push((there, *process));
