@@ -123,8 +123,8 @@ class Run:
         assert (event["step"], event["ok"]) == (step, ok), event
         return event.get("detail", "")
 
-    def ends(self, code, seconds=900):
-        assert self.process.wait(seconds) == code, self.output()
+    def ends(self, *codes):
+        assert self.process.wait(900) in codes, self.output()
         return self.output()
 
     def interrupt(self):

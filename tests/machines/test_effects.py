@@ -4,7 +4,16 @@ import json
 import re
 
 import pytest
-from rig import ask, await_boot, clock_error, eventually, everywhere, on, sequence, start
+from rig import (
+    ask,
+    await_boot,
+    clock_error,
+    eventually,
+    everywhere,
+    on,
+    sequence,
+    start,
+)
 
 DATA = "/var/lib/schism-etcd/data"
 TOOLS = rf"""
@@ -33,7 +42,7 @@ EFFECTS = {
     "rolling-restart": ({}, "changed pid", "pid >/run/was"),
     "clock": ({"how": "ahead", "by": "100s"}, "[ $(ahead) -gt 90 ]"),
     "cpu": ({"threads": 3, "nice": 19}, "[ $(ps -eLo stat= | grep -c '^RN') -ge 3 ]"),
-    "memory": ({"megabytes": 300}, "ps -eo rss= | grep -E '^ *3[0-9]{5}$'"),
+    "memory": ({"megabytes": 50}, "for p in $(pgrep schism); do grep -E 'RssAnon:\\s+5[0-9]{4} ' /proc/$p/status && exit; done; false"),
     "descriptors": ({}, "grep -E 'Max open files +[0-9]{1,2} ' /proc/$(pid)/limits"),
     "move-leader": ({"at": "one"}, "changed leader", "leader >/run/was"),
     "maintenance": ({"chore": "defragment"}, "grep defragmented /var/log/schism-etcd.log", "true"),
@@ -41,7 +50,7 @@ EFFECTS = {
     "upgrade": ({"how": "rolling"}, "readlink /proc/$(pid)/exe | grep /opt/next/", "true"),
     "read-only": ({}, "! touch $data"),
     "fill": ({}, "! fallocate -l 20M $data/spare; full=$?; rm -f $data/spare; exit $full"),
-    "corrupt": ({"ending": ".bait"}, "changed md5sum $data/x.bait", "head -c 65536 /dev/zero >$data/x.bait; md5sum $data/x.bait >/run/was"),
+    "corrupt": ({"ending": ".bait"}, "changed md5sum $data/x.bait", "head -c 65536 /dev/urandom >$data/x.bait; md5sum $data/x.bait >/run/was"),
     "disk": ({"how": "eio-sync", "path": "*.bait"}, "! dd if=/dev/zero of=$data/y.bait count=1 conv=fsync"),
     "lose-unsynced": ({}, "! grep . $data/unsynced && grep . $data/synced", "echo a >$data/synced; sync $data/synced; echo b >$data/unsynced"),
 }
