@@ -201,6 +201,11 @@ pub(super) const DOUBTS: &[Doubt] = &[
         remedy: "check the errors of the calls",
     },
     Doubt {
+        code: "revisions/silent-watches",
+        words: "no watch showed a change, or none of the final watches showed the last one",
+        remedy: "check that the store serves watches, or leave them out with workloads.revisions.without",
+    },
+    Doubt {
         code: "revisions/repeated-values",
         words: "a value was put into a key more than once, so it is unknown which put was read",
         remedy: "put each value into a key only once",

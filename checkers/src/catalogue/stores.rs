@@ -128,7 +128,7 @@ pub(super) fn revisions() -> Vec<Row> {
         row(
             "wrong-entry",
             "an entry that the key did not have",
-            "an entry has other revisions, another version or another lease than its put gave it, or was not asked for",
+            "an entry has other revisions, another version or another lease than its put can have given it, or was not asked for",
             "put 1=5 → revision 7 · read → 1=5@8",
             "a change that was applied twice after a restart",
         ),
@@ -149,7 +149,7 @@ pub(super) fn revisions() -> Vec<Row> {
         row(
             "wrong-branch",
             "a transaction decided against its condition",
-            "a transaction committed although its own read shows the condition to be false, or the other way round",
+            "a transaction committed although its own read or the known changes show the condition to be false, or the other way round",
             "commit if key 1 is of revision 6 → committed, 1=5@7",
             "a condition that is evaluated on an old state",
         ),
@@ -170,7 +170,7 @@ pub(super) fn revisions() -> Vec<Row> {
         row(
             "lease-outlived",
             "a key outlived its lease",
-            "a key was there at a revision at which its lease had been revoked",
+            "a key was there after its lease had been revoked or refused, or five minutes after the lease's time although no call failed",
             "put 1=5 with lease 3 · revoke lease 3 → revision 8 · read at revision 8 → 1=5@7",
             "keys that are not attached to their leases again after a restart",
         ),

@@ -2,19 +2,32 @@
 //!
 //! The store itself says in which order it made the changes, by their revisions, so no search is needed:
 //! - `timeline` places each change at its revision. It knows acknowledged calls, and those of unknown outcome whose values were seen.
-//! - `states` compares each answer with the state at its revision, and each watch with the changes that it covers.
+//! - `states` compares each answer with the state at its revision.
+//! - `unanswered` checks the calls of unknown outcome that have a revision.
+//! - `leases` finds out when each lease can have ended, and whether a key outlived it.
+//! - `deletions` looks for the cause of each deletion that no answer has told of.
+//! - `watches` compares each watch with the changes that it covers.
 //! - `refusals` decides whether a call had to be refused, and whether it could be.
 //! - This file checks that revisions follow real time.
 //!
-//! The checker is **sound**. It is **incomplete** in three ways. A missing key is excused if a delete of unknown outcome, or the end of its
-//! lease, may have removed it at a revision that no known call has. That lease may be one of a put of unknown outcome. A lease of less than
-//! a minute may end at any time. A watch need not show the changes after its last one.
+//! The checker is **sound** if only the recorded calls change their keys and leases; others may change other keys. It assumes that a lease
+//! lasts for half of its time, and that it expires within five minutes after its time if no call fails meanwhile.
 //!
-//! The check takes O(n k log n) time for n calls on k keys.
+//! It is **incomplete** in three ways. If several calls of unknown outcome or leases may have deleted a key, it does not try their
+//! combinations. It knows less about a lease whose id is granted twice. A watch need not show the changes after its last one;
+//! if all watches are silent, or those after the last read, the verdict is unknown.
+//!
+//! The check takes O(n (k + u) log n) time for n calls on k keys, of which u have an unknown outcome.
 
+mod deletions;
+mod leases;
 mod refusals;
 mod states;
+#[cfg(test)]
+mod tests;
 mod timeline;
+mod unanswered;
+mod watches;
 
 use history::{
     Codec, History, Outcome, Span,
@@ -111,7 +124,33 @@ impl<'h> Case<'h> {
 
 /// Returns the revision of an answer, if the call is linearizable. A watch is not.
 fn revision(call: &MvccCall, answer: &MvccReturn) -> Option<i64> {
-    (call.keys().is_some() && !matches!(call, MvccCall::Follow { .. })).then_some(answer.revision)
+    let is_ordered = match call {
+        MvccCall::Follow { .. } => false,
+        MvccCall::Revoke { .. } => true,
+        _ => call.keys().is_some(),
+    };
+    is_ordered.then_some(answer.revision)
+}
+
+/// Checks that no call has an older revision than one that ended before it began, and that a change has a newer one.
+fn check_order(case: &mut Case<'_>, timeline: &Timeline) {
+    for (at, span) in case.spans().iter().enumerate() {
+        let answered = || Some((revision(&span.call, accepted(span)?)?, at));
+        let own = timeline.placed.get(&at).copied().or_else(answered);
+        if let Some(((own, shown_by), (earlier, by))) = own.zip(timeline.newest[at])
+            && (own < earlier || own == earlier && timeline.owner(own) == Some(at))
+        {
+            case.tell(
+                ("revision-backwards", "the revision went back"),
+                &[by, at, shown_by],
+                || {
+                    format!(
+                        "The second call began after the first had ended at revision {earlier}."
+                    )
+                },
+            );
+        }
+    }
 }
 
 impl Checker<Mvcc> for RevisionOrder {
@@ -124,7 +163,7 @@ impl Checker<Mvcc> for RevisionOrder {
     }
 
     fn limits(&self) -> &'static str {
-        "sound; incomplete: deletes of unknown outcome and short leases may excuse a missing key, and a watch may end early"
+        "sound; incomplete: a missing key is excused if several deletes of unknown outcome or leases may have removed it, and a watch may end early"
     }
 
     fn check(&self, history: &History<Mvcc>, _: Budget) -> Verdict {
@@ -135,27 +174,16 @@ impl Checker<Mvcc> for RevisionOrder {
         let Some(timeline) = Timeline::new(&mut case) else {
             return Verdict::Unknown(Cause::of("revisions/repeated-values"));
         };
-        let newest = case.highest_before(revision);
-        for (at, span) in history.spans().iter().enumerate() {
-            let own = accepted(span).and_then(|answer| revision(&span.call, answer));
-            if let Some((own, (earlier, by))) = own.zip(newest[at])
-                && (own < earlier || own == earlier && timeline.is_owned_by(own, at))
-            {
-                case.tell(
-                    ("revision-backwards", "the revision went back"),
-                    &[by, at],
-                    || {
-                        format!(
-                            "The second call began after the first had ended at revision {earlier}."
-                        )
-                    },
-                );
-            }
-        }
-        let (compared, events) = states::check(&mut case, &timeline);
-        let refused = refusals::check(&mut case, &timeline, &newest);
+        check_order(&mut case, &timeline);
+        let (compared, mut implied) = states::check(&mut case, &timeline);
+        implied.extend(unanswered::check(&mut case, &timeline));
+        let leases = leases::check(&mut case, &timeline);
+        let deleted = deletions::check(&mut case, &timeline, &leases, implied);
+        let (events, is_silent) = watches::check(&mut case, &timeline, &deleted);
+        let refused = refusals::check(&mut case, &timeline, &leases);
         case.findings.or_else(|| match compared {
             0 => Verdict::Unknown(Cause::of("revisions/nothing-read")),
+            _ if is_silent => Verdict::Unknown(Cause::of("revisions/silent-watches")),
             _ => Verdict::Pass(evidence(
                 [
                     ("revisions", timeline.revisions()),
@@ -166,35 +194,5 @@ impl Checker<Mvcc> for RevisionOrder {
                 Vec::new(),
             )),
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Returns the codes for a put at revision 2, a put of unknown outcome, and a read that lacks the key.
-    fn codes(seconds: i64, unknown: &str, revoked: bool, read_at: i64) -> Vec<String> {
-        let revoke = r#"|revoke {"lease":9} -> {"revision":1}|"#.repeat(revoked.into());
-        let drawing = format!(
-            r#"p0: |grant {{"lease":9,"seconds":{seconds}}} -> {{"revision":1}}| {revoke} |put {{"key":7,"value":1}} -> {{"revision":2,"found":[[]]}}| |range {{"from":7,"to":7}} -> {{"revision":{read_at},"found":[[]]}}|
-p1: |put {{"value":2,{unknown}}} info|"#
-        );
-        let history = history::dsl::parse(&drawing).expect("a drawing");
-        match RevisionOrder.check(&history, Budget::default()) {
-            Verdict::Fail(found) => Vec::from_iter(found.iter().map(|it| it.code.to_string())),
-            _ => Vec::new(),
-        }
-    }
-
-    #[test]
-    fn a_put_of_unknown_outcome_explains_a_missing_key_only_if_its_lease_can_have_ended_since() {
-        let leased = r#""key":7,"lease":9"#;
-        assert!(codes(2, leased, false, 4).is_empty());
-        assert_eq!(codes(2, leased, false, 3), ["lost-write"]);
-        assert_eq!(codes(2, leased, true, 4), ["lost-write"]);
-        assert_eq!(codes(3600, leased, false, 4), ["lost-write"]);
-        assert_eq!(codes(2, r#""key":7"#, false, 4), ["lost-write"]);
-        assert_eq!(codes(2, r#""key":8,"lease":9"#, false, 4), ["lost-write"]);
     }
 }

@@ -6,18 +6,11 @@ use history::{
 };
 
 use super::{
-    Case, accepted, may_precede,
+    Case, accepted,
+    leases::{Leases, needed_lease},
+    may_precede,
     timeline::{Timeline, made},
 };
-
-/// Returns the lease that a call needs.
-fn needed_lease(call: &MvccCall) -> Option<i64> {
-    match *call {
-        MvccCall::Put { lease, .. } => lease,
-        MvccCall::Revoke { lease } => Some(lease),
-        _ => None,
-    }
-}
 
 /// Returns whether a compaction to the revision `to` forbids a call. The state at that revision stays, but cannot be compacted again.
 fn is_compacted(call: &MvccCall, to: i64) -> bool {
@@ -25,12 +18,9 @@ fn is_compacted(call: &MvccCall, to: i64) -> bool {
         .is_some_and(|own| own < to || own == to && matches!(call, MvccCall::Compact { .. }))
 }
 
-/// Returns the number of refusals. `newest` has the highest revision that was answered before each call began.
-pub(super) fn check(
-    case: &mut Case<'_>,
-    timeline: &Timeline,
-    newest: &[Option<(i64, usize)>],
-) -> u64 {
+/// Returns the number of refusals.
+pub(super) fn check(case: &mut Case<'_>, timeline: &Timeline, leases: &Leases) -> u64 {
+    let newest = &timeline.newest;
     let (spans, mut count) = (case.spans(), 0);
     let compacts = |call: &MvccCall| {
         call.needed_revision()
@@ -51,8 +41,7 @@ pub(super) fn check(
         let has_ended = |other: &usize| {
             accepted(&spans[*other]).is_some() && spans[*other].completed < Some(span.invoked)
         };
-        let lease_of =
-            |call: &MvccCall| needed_lease(call).map(|id| (id, timeline.leases.get(&id)));
+        let lease_of = |call: &MvccCall| needed_lease(call).map(|id| (id, leases.get(&id)));
         if let Some(why) = answer.refused {
             count += 1;
             let begun = spans.partition_point(|other| Some(other.invoked) < span.completed);
@@ -64,9 +53,8 @@ pub(super) fn check(
                 MvccRefusal::Future => {
                     call.needed_revision() > newest[at].map(|(revision, _)| revision)
                 }
-                MvccRefusal::NoLease => lease_of(call).is_some_and(|(id, lease)| {
-                    !lease.is_some_and(|it| it.grants.iter().any(has_ended))
-                        || timeline.may_end(case, id, at)
+                MvccRefusal::NoLease => lease_of(call).is_some_and(|(_, lease)| {
+                    lease.is_none_or(|it| !it.grants.iter().any(has_ended) || it.may_end(spans, at))
                 }),
                 _ => call.changes_twice(),
             };
@@ -109,7 +97,7 @@ pub(super) fn check(
             {
                 (None, "its lease was never granted")
             } else if let Some(by) =
-                lease_of(call).and_then(|(_, lease)| lease?.revokes.iter().copied().find(has_ended))
+                lease_of(call).and_then(|(_, lease)| lease?.revoked_before(spans, at))
             {
                 (Some(by), "its lease was revoked")
             } else {

@@ -7,14 +7,14 @@ use history::{
     ops::{Mvcc, MvccCall, MvccEntry},
 };
 
-use super::{Case, accepted, may_precede};
+use super::{Case, accepted, revision};
 
 pub(super) const WRONG_ENTRY: (&str, &str) = ("wrong-entry", "an entry that the key did not have");
 pub(super) const WRONG_EVENT: (&str, &str) =
     ("wrong-event", "a watch showed a change that it should not");
 
-/// The shortest lease that is taken to last for half of its time, in seconds.
-const LONG: i64 = 60;
+pub(super) const LOST_WRITE: (&str, &str) = ("lost-write", "a change is missing");
+pub(super) const REUSED: (&str, &str) = ("revision-reused", "a revision was given twice");
 
 /// A change of a key.
 #[derive(Debug, Clone, Copy)]
@@ -23,19 +23,14 @@ pub(super) struct Change {
     pub(super) by: usize,
     /// The value; `None` after a delete.
     pub(super) value: Option<i64>,
+    /// The lease that the put named.
+    pub(super) lease: Option<i64>,
     /// The entry, once a call has shown or implied it.
     pub(super) entry: Option<MvccEntry>,
     /// Whether the key certainly changed. A delete of unknown outcome may not have found it.
     pub(super) is_event: bool,
-    /// The last revision at which a read found the entry.
-    pub(super) seen_until: i64,
-}
-
-/// The calls that concern a lease.
-#[derive(Debug, Default)]
-pub(super) struct Lease {
-    pub(super) grants: Vec<usize>,
-    pub(super) revokes: Vec<usize>,
+    /// The last revision at which the key is known to be as this change left it, and the call that shows that.
+    pub(super) seen: (i64, usize),
 }
 
 /// The known changes of a history.
@@ -43,17 +38,20 @@ pub(super) struct Lease {
 pub(super) struct Timeline {
     /// The changes of each key that some call tries to put, by revision.
     pub(super) keys: BTreeMap<i64, BTreeMap<i64, Change>>,
-    pub(super) leases: BTreeMap<i64, Lease>,
+    /// For each call, the highest revision that was answered before it began, with the call that has it.
+    pub(super) newest: Vec<Option<(i64, usize)>>,
     /// The call that made each revision.
     owners: BTreeMap<i64, usize>,
     /// Those revisions, in order.
     owned: Vec<i64>,
-    /// The revision of each call that has one.
-    placed: BTreeMap<usize, i64>,
-    /// For each key, the first delete of unknown outcome and unknown revision.
-    adrift: BTreeMap<i64, usize>,
-    /// For each key, the puts with a lease whose outcome and revision are unknown, each with its lease.
-    leased: BTreeMap<i64, Vec<(usize, i64)>>,
+    /// For each of them, the next revision without a known call.
+    free: BTreeMap<i64, i64>,
+    /// The revision of each call that has one, and the call that has shown it.
+    pub(super) placed: BTreeMap<usize, (i64, usize)>,
+    /// For each key, the calls of unknown outcome and revision that delete it, in order.
+    deletes: BTreeMap<i64, Vec<usize>>,
+    /// The same for calls that put it.
+    puts: BTreeMap<i64, Vec<usize>>,
 }
 
 /// Returns the steps that an accepted call has made, each with the entries that it found.
@@ -80,14 +78,8 @@ impl Timeline {
         let (mut all, mut puts) = (Self::default(), BTreeMap::new());
         let spans = || case.history.spans().iter().enumerate();
         let spans = Vec::from_iter(spans());
+        all.newest = case.highest_before(revision);
         for &(at, span) in &spans {
-            match span.call {
-                MvccCall::Grant { lease, .. } => {
-                    all.leases.entry(lease).or_default().grants.push(at)
-                }
-                MvccCall::Revoke { lease } => all.leases.entry(lease).or_default().revokes.push(at),
-                _ => {}
-            }
             for step in span.call.steps() {
                 if let MvccCall::Put { key, value, lease } = *step {
                     all.keys.entry(key).or_default();
@@ -118,30 +110,33 @@ impl Timeline {
             }
         }
         all.owned = all.owners.keys().copied().collect();
-        for &(at, span) in spans.iter().rev() {
+        for &owned in all.owned.iter().rev() {
+            let free = all.free_after(owned);
+            all.free.insert(owned, free);
+        }
+        for &(at, span) in &spans {
             let is_adrift =
                 matches!(span.outcome, Outcome::Info(_)) && !all.placed.contains_key(&at);
             for step in span.call.steps().iter().filter(|_| is_adrift) {
                 if let MvccCall::DeleteRange { from, to } = *step {
-                    all.adrift.extend(
-                        all.keys
-                            .range(from..=to.max(from))
-                            .map(|(key, _)| (*key, at)),
-                    );
-                } else if let MvccCall::Put {
-                    key,
-                    lease: Some(lease),
-                    ..
-                } = *step
-                {
-                    all.leased.entry(key).or_default().push((at, lease));
+                    for (key, _) in all.keys.range(from..=to.max(from)) {
+                        all.deletes.entry(*key).or_default().push(at);
+                    }
+                } else if let MvccCall::Put { key, .. } = *step {
+                    all.puts.entry(key).or_default().push(at);
                 }
             }
             let before = all.before(at, span);
-            for (step, found) in made(span) {
+            let guard = accepted(span)
+                .filter(|_| matches!(span.call, MvccCall::CommitIf { .. }))
+                .and_then(|answer| Some((&span.call, answer.found.first()?)));
+            for (step, found) in made(span).chain(guard) {
+                let revision = read_at(step, before);
                 for entry in found {
-                    if let Some(change) = all.change(entry.key, entry.changed) {
-                        change.seen_until = change.seen_until.max(read_at(step, before));
+                    if let Some(change) = all.change(entry.key, entry.changed)
+                        && change.seen.0 < revision
+                    {
+                        change.seen = (revision, at);
                     }
                 }
             }
@@ -166,13 +161,11 @@ impl Timeline {
 
     /// Gives a call its revision, which the call `shown_by` has shown, and adds its changes.
     fn place(&mut self, case: &mut Case<'_>, at: usize, revision: i64, shown_by: usize) {
-        self.placed.insert(at, revision);
+        self.placed.insert(at, (revision, shown_by));
         if let Some(other) = self.owners.insert(revision, at) {
-            case.tell(
-                ("revision-reused", "a revision was given twice"),
-                &[other, at, shown_by],
-                || format!("The first two calls both changed keys at revision {revision}."),
-            );
+            case.tell(REUSED, &[other, at, shown_by], || {
+                format!("The first two calls both changed keys at revision {revision}.")
+            });
         }
         let span = &case.spans()[at];
         let mut found = made(span).map(|(_, found)| found);
@@ -181,9 +174,10 @@ impl Timeline {
             let change = Change {
                 by: at,
                 value: None,
+                lease: None,
                 entry: None,
                 is_event: true,
-                seen_until: revision,
+                seen: (revision, shown_by),
             };
             match *step {
                 MvccCall::Put { key, value, lease } => {
@@ -201,6 +195,7 @@ impl Timeline {
                         revision,
                         Change {
                             value: Some(value),
+                            lease,
                             entry,
                             ..change
                         },
@@ -267,7 +262,7 @@ impl Timeline {
                 MvccEntry {
                     created, version, ..
                 },
-            ) = (self.placed[&by], known.unwrap_or_default());
+            ) = (self.placed[&by].0, known.unwrap_or_default());
             case.tell(WRONG_ENTRY, &[by, at], || match known {
                 None => format!("The first call put that value into key {key} at revision {revision}."),
                 Some(_) => format!(
@@ -279,19 +274,10 @@ impl Timeline {
         }
     }
 
-    /// Checks a deletion that a watch has shown, and adds it if no answer has told of it.
+    /// Adds a deletion that a watch has shown, if no answer has told of it. `deletions` then looks for its cause.
     fn learn_deletion(&mut self, case: &mut Case<'_>, at: usize, event: &MvccEntry) {
         let (key, revision) = (event.key, event.changed);
-        let before = self
-            .keys
-            .get(&key)
-            .and_then(|changes| changes.range(..revision).next_back());
-        let lease = before.and_then(|(_, change)| change.entry?.lease);
-        // The watch may have shown a put that no other call has seen, but it cannot show one before its first revision.
-        let is_sure =
-            before.is_some_and(|(last, _)| !self.has_room(*last, revision.saturating_sub(1)));
-        let is_possible = !self.owners.contains_key(&revision)
-            && (!is_sure || self.may_vanish(case, (key, lease), at));
+        let is_possible = !self.owners.contains_key(&revision);
         let is_fine = match self
             .keys
             .get_mut(&key)
@@ -305,9 +291,10 @@ impl Timeline {
                 room.insert(Change {
                     by: at,
                     value: None,
+                    lease: None,
                     entry: None,
                     is_event: true,
-                    seen_until: revision,
+                    seen: (revision, at),
                 });
                 true
             }
@@ -330,77 +317,50 @@ impl Timeline {
         })
     }
 
-    pub(super) fn is_owned_by(&self, revision: i64, at: usize) -> bool {
-        self.owners.get(&revision) == Some(&at)
+    /// Returns the call that is known to have made a revision.
+    pub(super) fn owner(&self, revision: i64) -> Option<usize> {
+        self.owners.get(&revision).copied()
     }
 
     pub(super) fn revisions(&self) -> u64 {
         self.owned.len() as u64
     }
 
-    /// Returns whether there is a revision without a known call after `after`, up to `until`.
-    pub(super) fn has_room(&self, after: i64, until: i64) -> bool {
-        self.room(after, until) > 0
+    /// Returns the last known change of a key before a revision, with its revision.
+    pub(super) fn last_before(&self, key: i64, revision: i64) -> Option<(i64, &Change)> {
+        let (last, change) = self.keys.get(&key)?.range(..revision).next_back()?;
+        Some((*last, change))
     }
 
-    fn room(&self, after: i64, until: i64) -> i64 {
+    /// Returns the first revision without a known call after this one.
+    pub(super) fn free_after(&self, revision: i64) -> i64 {
+        let next = revision.saturating_add(1);
+        self.free.get(&next).copied().unwrap_or(next)
+    }
+
+    /// Returns the number of revisions without a known call after `after`, up to `until`.
+    pub(super) fn room(&self, after: i64, until: i64) -> i64 {
         let up_to = |revision| self.owned.partition_point(|owned| *owned <= revision) as i64;
         until.saturating_sub(after).max(0) - (up_to(until) - up_to(after)).max(0)
     }
 
-    /// Returns whether an unseen put may have given a key a lease, which then ended before the call `at` did. That takes two revisions
-    /// after `after`, up to `until`.
-    pub(super) fn may_be_leased_away(
-        &self,
-        case: &Case<'_>,
-        key: i64,
-        (after, until): (i64, i64),
-        at: usize,
-    ) -> bool {
-        let spans = case.spans();
-        let is_early =
-            |revoke: &usize| accepted(&spans[*revoke]).is_some_and(|it| it.revision <= after);
-        let may_delete = |&(put, lease): &(usize, i64)| {
-            may_precede(&spans[put], &spans[at])
-                && self.may_end(case, lease, at)
-                && !self.leases[&lease].revokes.iter().any(is_early)
-        };
-        self.room(after, until) >= 2
-            && self
-                .leased
-                .get(&key)
-                .is_some_and(|puts| puts.iter().any(may_delete))
+    /// Returns the revision that the store had reached when a call began.
+    pub(super) fn floor(&self, at: usize) -> i64 {
+        self.newest[at].map_or(i64::MIN, |(revision, _)| revision)
     }
 
-    /// Returns whether something without a known revision may have deleted a key that has this lease, before the call `at` ended.
-    pub(super) fn may_vanish(
-        &self,
-        case: &Case<'_>,
-        (key, lease): (i64, Option<i64>),
-        at: usize,
-    ) -> bool {
-        let spans = case.spans();
-        self.adrift
-            .get(&key)
-            .is_some_and(|delete| may_precede(&spans[*delete], &spans[at]))
-            || lease.is_some_and(|lease| self.may_end(case, lease, at))
+    /// Returns the calls of unknown outcome and revision that may have put a key by the revision `until`.
+    pub(super) fn unseen_puts(&self, key: i64, until: i64) -> &[usize] {
+        self.begun(self.puts.get(&key), until)
     }
 
-    /// Returns whether a lease may have ended before the call `at` did, and not by that call.
-    pub(super) fn may_end(&self, case: &Case<'_>, lease: i64, at: usize) -> bool {
-        let spans = case.spans();
-        let expires = |grant: &usize| match spans[*grant].call {
-            MvccCall::Grant { seconds, .. } => {
-                seconds < LONG
-                    || spans[at].end.is_none_or(|end| {
-                        end.since(spans[*grant].start).as_secs() >= seconds.unsigned_abs() / 2
-                    })
-            }
-            _ => false,
-        };
-        let revoked = |revoke: &usize| *revoke != at && may_precede(&spans[*revoke], &spans[at]);
-        self.leases.get(&lease).is_some_and(|lease| {
-            lease.grants.iter().any(expires) || lease.revokes.iter().any(revoked)
-        })
+    /// Returns the calls of unknown outcome and revision that may have deleted a key by the revision `until`.
+    pub(super) fn unseen_deletes(&self, key: i64, until: i64) -> &[usize] {
+        self.begun(self.deletes.get(&key), until)
+    }
+
+    fn begun<'t>(&self, calls: Option<&'t Vec<usize>>, until: i64) -> &'t [usize] {
+        let calls = calls.map_or(&[][..], Vec::as_slice);
+        &calls[..calls.partition_point(|at| self.floor(*at) < until)]
     }
 }
