@@ -1,10 +1,16 @@
 //! The workload for key-value stores with revisions, such as etcd: puts, deletes, ranges, transactions, compactions, leases and watches,
 //! all on a few keys. Some calls are such that the store must refuse them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{
+        Arc,
+        atomic::{AtomicI64, Ordering::Relaxed},
+    },
+};
 
 use checkers::{RevisionOrder, convergence::Holds};
-use generator::{Context, Generator, Next, Rng};
+use generator::{Context, Generator, GeneratorExt as _, Next, Rng};
 use history::{
     Event, History, Key, Moment, Outcome, Span,
     foreign::Imported,
@@ -62,6 +68,8 @@ const SECONDS: [i64; 3] = [2, 3600, 3600];
 const FAR: i64 = 1_000_000_000;
 /// The number of values that each call may use.
 const VALUES: i64 = 4;
+/// The number of revisions that the final watches look back.
+const TAIL: i64 = 10;
 
 /// Makes calls that refer to the revisions and the leases that answers have shown.
 struct Calls {
@@ -72,6 +80,8 @@ struct Calls {
     count: i64,
     newest: i64,
     compacted: i64,
+    /// The revision at which the final watches begin; 0 before the first call.
+    tail: Arc<AtomicI64>,
     /// The revision of each key's last change, as far as it is known.
     changed: BTreeMap<i64, i64>,
     /// The leases that were granted, and some of them revoked; the newest last.
@@ -190,6 +200,7 @@ impl Generator<Mvcc> for Calls {
             (Moment::Complete(Outcome::Ok(answer)), _) => self.compacted = self.compacted.max(answer.compacted.unwrap_or(0)),
             _ => {}
         }
+        self.tail.store(self.compacted.max(self.newest - TAIL), Relaxed);
     }
 }
 
@@ -239,22 +250,38 @@ impl Workload for Revisions {
         reading::plain(text, how)
     }
 
-    /// Adds the puts of the values that were seen, their leases, and the removals since the first of those, as calls of unknown outcome.
+    /// Adds, as calls of unknown outcome: the puts since the seen entries were created, their leases, and the removals since the first
+    /// seen value.
     fn alone(whole: &History<Mvcc>, part: History<Mvcc>, _: &Assumed) -> (History<Mvcc>, Option<String>) {
         let answers = part.spans().iter().filter_map(|span| match &span.outcome {
             Outcome::Ok(answer) => Some(answer),
             _ => None,
         });
-        let seen = BTreeSet::from_iter(answers.flat_map(|answer| answer.found.iter().flatten()).filter_map(|entry| entry.value));
+        let entries = Vec::from_iter(answers.flat_map(|answer| answer.found.iter().flatten()));
+        let seen = BTreeSet::from_iter(entries.iter().filter_map(|entry| entry.value));
         let is_seen = |call: &MvccCall| call.steps().iter().any(|step| matches!(step, MvccCall::Put { value, .. } if seen.contains(value)));
         let first = whole.spans().iter().filter(|span| is_seen(&span.call)).chain(part.spans()).map(|span| span.invoked).min();
         let last = part.spans().iter().filter_map(|span| span.completed).max();
+        let oldest = entries.iter().filter(|entry| entry.value.is_some()).map(|entry| entry.created).min();
+        let is_put = |span: &Span<Mvcc>| {
+            let is_since = match &span.outcome {
+                Outcome::Ok(answer) => answer.held != Some(false) && oldest.is_some_and(|oldest| oldest <= answer.revision),
+                _ => oldest.is_some(),
+            };
+            let puts = span.call.steps().iter().any(|step| matches!(step, MvccCall::Put { .. }));
+            is_seen(&span.call) || puts && is_since && Some(span.invoked) < last
+        };
+        let steps = whole.spans().iter().filter(|span| is_put(span)).chain(part.spans()).flat_map(|span| span.call.steps());
+        let leases = BTreeSet::from_iter(steps.filter_map(|step| match step {
+            MvccCall::Put { lease, .. } => *lease,
+            _ => None,
+        }));
         let wanted = |span: &Span<Mvcc>| {
             let removes = matches!(span.call, MvccCall::Revoke { .. } | MvccCall::Compact { .. })
                 || span.call.steps().iter().any(|step| matches!(step, MvccCall::DeleteRange { .. }));
-            let grants = |step: &MvccCall| matches!((step, &span.call), (MvccCall::Put { lease: Some(a), .. }, MvccCall::Grant { lease: b, .. }) if a == b);
-            let is_needed = is_seen(&span.call) || part.spans().iter().flat_map(|it| it.call.steps()).any(grants);
-            (is_needed || removes && (first..=last).contains(&Some(span.invoked))).then(|| span.call.clone())
+            let is_over = matches!(span.outcome, Outcome::Ok(_)) && span.completed < first;
+            let grants = matches!(span.call, MvccCall::Grant { lease, .. } if leases.contains(&lease));
+            (is_put(span) || grants || removes && !is_over && Some(span.invoked) <= last).then(|| span.call.clone())
         };
         let note = "the calls that explain the other entries are included, without their outcomes";
         (excerpt::with_unknown(whole, &part, wanted), Some(note.to_owned()))
@@ -270,11 +297,18 @@ impl Workload for Revisions {
             count: 0,
             newest: 1,
             compacted: 1,
+            tail: Arc::default(),
             changed: BTreeMap::new(),
             leases: Vec::new(),
             open: BTreeMap::new(),
         };
         let all = MvccCall::Range { from: 0, to: keys - 1, revision: None };
-        Some(Load { calls: Box::new(calls), last: last::each_once::<Mvcc>(|| vec![all]), watch: None })
+        let (tail, follows) = (Arc::clone(&calls.tail), calls.lacks.has("follow"));
+        let watches = last::each_once::<Mvcc>(move || {
+            let revision = tail.load(Relaxed);
+            Vec::from_iter((follows && revision > 0).then_some(MvccCall::Follow { from: 0, to: keys - 1, revision }))
+        });
+        let last = last::each_once::<Mvcc>(|| vec![all]).then(watches).boxed();
+        Some(Load { calls: Box::new(calls), last, watch: None })
     }
 }

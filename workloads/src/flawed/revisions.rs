@@ -2,17 +2,21 @@
 
 use std::collections::BTreeMap;
 
+use checkers::Verdict;
+use generator::{Rng, Seed};
 use history::{
-    History, Nanos, Outcome,
+    History, Index, Nanos, Nodes, Outcome, Process, Reason, Span,
     ops::{Mvcc, MvccCall, MvccEntry, MvccRefusal, MvccReturn},
 };
 use rand::RngExt as _;
 
-use super::{Arrival, assert_alone, codes};
-use crate::Revisions;
+use super::{Arrival, assert_alone, codes, verdict};
+use crate::{Revisions, Workload as _, reading::Assumed};
 
 /// No flaw: an operator compacts the store, too.
 const OPERATED: &str = "operated";
+
+const SECOND: u64 = 1_000_000_000;
 
 #[derive(Clone)]
 struct Store {
@@ -25,6 +29,16 @@ struct Store {
 }
 
 impl Store {
+    fn new(flaw: &'static str) -> Self {
+        Self {
+            flaw,
+            revision: 1,
+            compacted: 0,
+            changes: Vec::new(),
+            leases: BTreeMap::new(),
+        }
+    }
+
     fn state(&self, (from, to): (i64, i64), revision: i64) -> Vec<MvccEntry> {
         let changes = self
             .changes
@@ -42,10 +56,13 @@ impl Store {
         }
     }
 
-    fn end(&mut self, lease: i64) -> Result<(), MvccRefusal> {
+    fn end(&mut self, lease: i64, is_expiry: bool) -> Result<(), MvccRefusal> {
         self.leases.remove(&lease).ok_or(MvccRefusal::NoLease)?;
         let mut keys = self.state((0, i64::MAX), i64::MAX);
         keys.retain(|it| it.lease == Some(lease) && self.flaw != "revoke keeps keys");
+        if self.flaw == "expiry deletes one key" && is_expiry {
+            keys.truncate(1);
+        }
         self.delete(&keys);
         self.revision += i64::from(!keys.is_empty());
         Ok(())
@@ -111,18 +128,38 @@ impl Store {
                 return Err(MvccRefusal::Compacted);
             }
             MvccCall::Compact { revision } => self.compacted = revision,
-            MvccCall::Grant { lease, seconds } => self
-                .leases
-                .extend([(lease, Nanos(now.0 + seconds as u64 * 100_000_000))]),
-            MvccCall::Revoke { lease } => self.end(lease)?,
+            MvccCall::Grant { lease, seconds } => {
+                let second = if self.flaw == "leases end early" {
+                    SECOND / 100
+                } else {
+                    SECOND
+                };
+                self.leases
+                    .entry(lease)
+                    .or_insert(Nanos(now.0 + seconds as u64 * second));
+            }
+            MvccCall::Revoke { lease } => self.end(lease, false)?,
             MvccCall::Follow { revision, .. } if revision < self.compacted => {
                 return Err(MvccRefusal::Compacted);
             }
             MvccCall::Follow { from, to, revision } => {
                 let is_dropped = |it: &MvccEntry| {
-                    self.flaw == "compaction drops its deletions"
-                        && it.value.is_none()
-                        && it.changed == self.compacted
+                    let is_leased = |old: &MvccEntry| old.lease.is_some();
+                    match self.flaw {
+                        "compaction drops its deletions" => {
+                            it.value.is_none() && it.changed == self.compacted
+                        }
+                        "watches lack the ends of leases" => {
+                            it.value.is_none()
+                                && self
+                                    .state((it.key, it.key), it.changed - 1)
+                                    .iter()
+                                    .any(is_leased)
+                        }
+                        "watches are dead" => true,
+                        "watches die" => it.changed > 200,
+                        _ => false,
+                    }
                 };
                 let events = self.changes.iter().filter(|it| {
                     (revision..revision + 20).contains(&it.changed) && (from..=to).contains(&it.key)
@@ -144,15 +181,23 @@ impl Store {
         Ok(answer)
     }
 
-    fn answer(&mut self, call: &MvccCall, arrival: Arrival<'_>) -> MvccReturn {
-        if let Some(lease) = self
-            .leases
-            .iter()
-            .find(|(_, end)| **end < arrival.now)
-            .map(|(lease, _)| *lease)
-        {
-            self.end(lease).expect("the lease exists");
+    fn expire(&mut self, now: Nanos) {
+        if let Some((&lease, _)) = self.leases.iter().find(|(_, end)| **end < now) {
+            self.end(lease, true).expect("the lease exists");
         }
+    }
+
+    fn reply(&mut self, call: &MvccCall, now: Nanos) -> MvccReturn {
+        self.call(call, now).unwrap_or_else(|why| {
+            let mut refusal = MvccReturn::default();
+            refusal.refused = Some(why);
+            refusal.compacted = (why == MvccRefusal::Compacted).then_some(self.compacted);
+            refusal
+        })
+    }
+
+    fn answer(&mut self, call: &MvccCall, arrival: Arrival<'_>) -> MvccReturn {
+        self.expire(arrival.now);
         let last = self.revision;
         match self.flaw {
             _ if !arrival.rng.random_bool(0.01) => {}
@@ -166,12 +211,7 @@ impl Store {
             _ => {}
         }
         let unharmed = (arrival.is_lost && arrival.rng.random()).then(|| self.clone());
-        let answer = self.call(call, arrival.now).unwrap_or_else(|why| {
-            let mut refusal = MvccReturn::default();
-            refusal.refused = Some(why);
-            refusal.compacted = (why == MvccRefusal::Compacted).then_some(self.compacted);
-            refusal
-        });
+        let answer = self.reply(call, arrival.now);
         if let Some(unharmed) = unharmed {
             *self = unharmed;
         }
@@ -180,16 +220,173 @@ impl Store {
 }
 
 fn run(seed: u64, flaw: &'static str) -> History<Mvcc> {
-    let mut store = Store {
-        flaw,
-        revision: 1,
-        compacted: 0,
-        changes: Vec::new(),
-        leases: BTreeMap::new(),
-    };
+    let mut store = Store::new(flaw);
     super::run::<Revisions>(seed, 1000, |call, arrival| {
         Outcome::Ok(store.answer(call, arrival))
     })
+}
+
+/// Returns any call on three keys and three leases.
+fn any_call(rng: &mut Rng, store: &Store, value: i64) -> MvccCall {
+    let revision = rng.random_range((store.revision - 6).max(1)..=store.revision);
+    let mut step = |nth| {
+        let (from, lease) = (rng.random_range(0..3), rng.random_range(0..5));
+        let to = rng.random_range(from..3);
+        match rng.random_range(0..8) {
+            0 => MvccCall::DeleteRange { from, to },
+            1 => MvccCall::Range {
+                from,
+                to,
+                revision: None,
+            },
+            2 => MvccCall::Range {
+                from,
+                to,
+                revision: Some(revision),
+            },
+            _ => MvccCall::Put {
+                key: from,
+                value: value * 3 + nth,
+                lease: (lease < 3).then_some(lease),
+            },
+        }
+    };
+    let mut then = vec![step(0), step(1), step(2)];
+    let (key, lease) = (rng.random_range(0..3), rng.random_range(0..3));
+    match rng.random_range(0..20) {
+        0 => MvccCall::Compact { revision },
+        1 => MvccCall::Revoke { lease },
+        2 => MvccCall::Grant { lease, seconds: 1 },
+        3 | 4 => MvccCall::Follow {
+            from: rng.random_range(0..=key),
+            to: key,
+            revision,
+        },
+        5..9 => {
+            then.truncate(rng.random_range(1..=3));
+            let entry = store
+                .state((key, key), store.revision - rng.random_range(0..2))
+                .pop();
+            MvccCall::CommitIf {
+                key,
+                changed: entry.map_or(0, |it| it.changed),
+                then,
+            }
+        }
+        _ => then.swap_remove(0),
+    }
+}
+
+/// Returns a short history in which many answers are lost. Such a call takes effect at any later time, or never. Leases expire, and
+/// their ids are granted again. Watches end early. With some seeds, others write other keys.
+fn rough(seed: u64, flaw: &'static str) -> History<Mvcc> {
+    let (mut rng, mut store) = (Seed(seed).rng(), Store::new(flaw));
+    let (losses, others) = (
+        [0.0, 0.1, 0.3, 0.6][seed as usize % 4],
+        [0.0, 0.0, 0.2][seed as usize % 3],
+    );
+    let mut spans: Vec<Span<Mvcc>> = Vec::new();
+    let (mut sent, mut open, mut index) = (Vec::new(), Vec::new(), 0);
+    for tick in 0..150 {
+        let now = Nanos(tick * SECOND / 50);
+        store.expire(now);
+        store.revision += i64::from(rng.random_bool(others));
+        let at = spans.len();
+        if open.len() < 3 && rng.random_bool(0.4) {
+            let call = match at as i64 {
+                lease @ 0..3 => MvccCall::Grant {
+                    lease,
+                    seconds: [1, 2, 3600][at],
+                },
+                value => any_call(&mut rng, &store, value),
+            };
+            let (outcome, process) = (Outcome::Info(Reason::new("timeout")), Process(at as u32));
+            spans.push(Span {
+                call,
+                outcome,
+                process,
+                node: None,
+                invoked: Index(index),
+                completed: None,
+                start: now,
+                end: None,
+            });
+            index += 1;
+            sent.push((at, rng.random_bool(losses)));
+            open.push(at);
+        }
+        let is_due =
+            |(_, is_lost): &mut (usize, bool)| rng.random_bool(if *is_lost { 0.15 } else { 0.6 });
+        for (at, is_lost) in Vec::from_iter(sent.extract_if(.., is_due)) {
+            let mut answer = store.reply(&spans[at].call, now);
+            if let (MvccCall::Follow { .. }, [events]) = (&spans[at].call, &mut answer.found[..]) {
+                let end = store.revision - rng.random_range(0..2);
+                events.retain(|it| it.changed <= end);
+            }
+            if !is_lost {
+                spans[at].outcome = Outcome::Ok(answer);
+            }
+        }
+        for at in open.extract_if(.., |at| !sent.contains(&(*at, false)) && rng.random()) {
+            (spans[at].completed, spans[at].end) =
+                (Some(Index(index)), Some(Nanos(now.0 + SECOND / 100)));
+            index += 1;
+        }
+    }
+    for at in open {
+        spans[at].outcome = Outcome::Info(Reason::new("timeout"));
+    }
+    History::of_spans(Nodes::default(), spans)
+}
+
+#[test]
+fn lost_answers_leases_and_other_clients_raise_no_false_alarm() {
+    let cases =
+        std::env::var("SCHISM_PROPERTY_CASES").map_or(1000, |it| it.parse().expect("a number"));
+    for seed in 0..cases {
+        if let Verdict::Fail(found) = verdict::<Revisions>(&rough(seed, ""), "revisions") {
+            panic!("seed {seed}: {}", found[0].explanation);
+        }
+    }
+}
+
+#[test]
+fn flaws_of_leases_are_found_among_lost_answers() {
+    for (flaw, code) in [
+        ("expiry deletes one key", "lease-outlived"),
+        ("expiry deletes one key", "lost-write"),
+        ("leases end early", "wrongly-refused"),
+        ("watches lack the ends of leases", "missed-event"),
+    ] {
+        let is_found = |seed| match verdict::<Revisions>(&rough(seed, flaw), "revisions") {
+            Verdict::Fail(found) => found.iter().any(|it| it.code == code),
+            _ => false,
+        };
+        assert!((0..500).any(is_found), "{flaw}: {code}");
+    }
+}
+
+#[test]
+fn dead_watches_do_not_pass() {
+    for flaw in ["watches are dead", "watches die"] {
+        let found = codes::<Revisions>("revisions", |seed| run(seed, flaw));
+        assert_eq!(Vec::from_iter(found), ["unknown"], "{flaw}");
+    }
+}
+
+#[test]
+fn an_excerpt_has_the_calls_that_explain_its_entries() {
+    let whole = run(0, "");
+    let reads = whole
+        .spans()
+        .iter()
+        .filter(|it| Revisions::is_read(&it.call));
+    for pair in Vec::from_iter(reads.map(|it| it.invoked)).chunks(2) {
+        let (part, _) = Revisions::alone(&whole, whole.part(pair), &Assumed::default());
+        if let Verdict::Fail(found) = verdict::<Revisions>(&part, "revisions") {
+            panic!("{}", found[0].explanation);
+        }
+    }
 }
 
 #[test]
