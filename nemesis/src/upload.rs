@@ -135,11 +135,13 @@ impl Uploads {
 
     /// Records the removals in the ledger, for `heal`. Call this after recording all other entries that last for the whole run,
     /// because `heal` follows the order of these entries and must remove the copies last.
-    pub(crate) fn note(&self, ledger: &Ledger) -> Result<(), LedgerError> {
+    pub(crate) fn note(&self, ledger: &Ledger, deadman: &DeadMan) -> Result<(), LedgerError> {
         let files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         files.iter().try_for_each(|copy| {
             ledger.program(&copy.node, &copy.path)?;
-            ledger.timer(&copy.node, &remove(&copy.path))
+            let remove = remove(&copy.path);
+            let stop = deadman.stop_command(&copy.node, &remove);
+            (stop.iter().chain([&remove])).try_for_each(|it| ledger.timer(&copy.node, it))
         })
     }
 

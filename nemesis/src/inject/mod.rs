@@ -91,6 +91,8 @@ pub struct Injector {
     clock: Clock,
     on_step: OnStep,
     limits: Limits,
+    /// The time that the limits get in addition while a node has no power.
+    boot: Duration,
     calls: CallsSoFar,
     registry: Registry,
     vigil: Vigil,
@@ -126,6 +128,7 @@ impl Injector {
     ) -> Self {
         let (usual, slack) = (Limits::default(), cluster.slack());
         Self {
+            boot: cluster.boots_within(),
             cluster,
             system,
             capabilities,
@@ -148,9 +151,9 @@ impl Injector {
         }
     }
 
-    /// Sets the time limits.
+    /// Sets the time limits. They then follow neither the slack of the nodes nor their time to boot.
     pub fn limits(mut self, limits: Limits) -> Self {
-        self.limits = limits;
+        (self.limits, self.boot) = (limits, Duration::ZERO);
         self
     }
 
@@ -169,7 +172,7 @@ impl Injector {
     /// Records in the ledger which files were copied to the nodes, so that `schism heal` can remove them if the run dies. Call
     /// this before the first order.
     pub fn note_uploads(&self) -> Result<(), crate::LedgerError> {
-        self.capabilities.uploads.note(&self.ledger)
+        self.capabilities.uploads.note(&self.ledger, &self.deadman)
     }
 
     /// Carries out an order, and returns after its last step. `Fail` means that no node was changed. `Info` means that the fault,
@@ -516,7 +519,7 @@ impl Injector {
     /// Returns the time that a node needs before it can answer.
     fn boot_time(&self, is_off: bool) -> Duration {
         match is_off {
-            true => self.cluster.boots_within(),
+            true => self.boot,
             false => Duration::ZERO,
         }
     }

@@ -14,7 +14,7 @@ use super::{Arrival, assert_alone, codes, verdict};
 use crate::{Revisions, Workload as _, reading::Assumed};
 
 /// No flaw: an operator compacts the store, too.
-const OPERATED: &str = "operated";
+const OPERATED: &str = "an operator compacts";
 
 const SECOND: u64 = 1_000_000_000;
 
