@@ -418,6 +418,9 @@ fn partitions_between_real_nodes_are_verified() {
         }
         assert!(injector.heal_all(Duration::from_secs(10)).is_empty());
         let first = &steps.all()[2];
-        assert_eq!(first.detail, "0/12 probes crossed; 8/8 inside passed");
+        assert_eq!(
+            first.detail,
+            "0/12 probes crossed; 8/8 inside passed; no connection of the servers is open on these links"
+        );
     }
 }
