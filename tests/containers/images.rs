@@ -222,7 +222,7 @@ mod nightly {
     fn postgresql_runs_from_an_image_with_and_without_its_entry_point() {
         let (shell, _alone) = with_images(&["postgres"]);
         let run = |rest: &str| {
-            let script = "[{ at: 1s, inject: terminate@n1, for: 1s }, { at: 7s, inject: lose-unsynced@n1, for: 1s }]";
+            let script = "[{ at: 1s, inject: terminate@all, for: 1s }, { at: 7s, inject: lose-unsynced@n1, for: 1s }]";
             shell.write("schism.yaml", &format!("{rest}\nworkload: set-full\nrun: {{ time: 12s, rate: 40/s }}\nschedule: {{ script: {script} }}"));
             shell.judged(&["run"])
         };
