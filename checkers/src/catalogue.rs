@@ -54,7 +54,7 @@ pub struct Doubt {
 /// A part of the catalogue: its heading, an introduction, and its rows.
 type Part = (&'static str, &'static str, Vec<Row>);
 
-fn parts() -> [Part; 12] {
+fn parts() -> [Part; 13] {
     let txn = Anomaly::ALL.map(|anomaly| {
         let entry = anomaly.entry();
         Row {
@@ -126,6 +126,11 @@ fn parts() -> [Part; 12] {
             "Consumers",
             "Messages that consumers hold, and may never acknowledge.",
             stores::consumers(),
+        ),
+        (
+            "Durability",
+            "A run compares its final reads with the acknowledged writes at every level: see [workloads](../guides/workloads.md#durability).",
+            stores::durability(),
         ),
         (
             "Nodes",

@@ -49,6 +49,7 @@ pub const LOSS: &[&str] = &[
     "fencing-token-reused",
     "fencing-token-backwards",
     "missing-account",
+    "wrong-balance",
     "predicate-write-skew",
     "long-fork",
     "incompatible-order",

@@ -9,7 +9,7 @@
 //! client that forwards its reads to another node cannot see the copy on its own node. The check takes O(n + r log r) time for n
 //! calls and r final reads.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, ops::RangeBounds, time::Duration};
 
 use history::{Codec, History, Key, Nanos, NodeId, Operation, Outcome};
 
@@ -115,20 +115,20 @@ impl<O: Codec> Convergence<O> {
 pub(crate) struct Answer {
     pub(crate) contents: Contents,
     /// The position of the first read since which the node has always given this answer.
-    first: usize,
+    pub(crate) first: usize,
     /// The position of the node's last read.
-    last: usize,
+    pub(crate) last: usize,
 }
 
-/// Returns the last answer of each node to each different read that began at `start` or later.
+/// Returns the last answer of each node to each different read that began at one of these times.
 pub(crate) fn answers<O: Codec>(
     history: &History<O>,
-    start: Nanos,
-    holds: Holds<O>,
+    times: impl RangeBounds<Nanos>,
+    mut holds: impl FnMut(&O::Call, &O::Return) -> Option<Contents>,
 ) -> Vec<BTreeMap<NodeId, Answer>> {
     let mut reads: BTreeMap<String, BTreeMap<NodeId, Answer>> = BTreeMap::new();
     let spans = history.spans().iter().enumerate();
-    for (at, span) in spans.filter(|(_, span)| span.start >= start) {
+    for (at, span) in spans.filter(|(_, span)| times.contains(&span.start)) {
         if let (Outcome::Ok(ret), Some(node)) = (&span.outcome, span.node)
             && let Some(contents) = holds(&span.call, ret)
         {
@@ -255,7 +255,7 @@ impl<O: Codec> Checker<O> for Convergence<O> {
     }
 
     fn check(&self, history: &History<O>, _: Budget) -> Verdict {
-        let mut reads = answers(history, self.start, self.holds);
+        let mut reads = answers(history, self.start.., self.holds);
         for nodes in &mut reads {
             nodes.retain(|node, _| {
                 !self

@@ -14,6 +14,7 @@ pub mod convergence;
 mod counter;
 mod coverage;
 mod dirty_read;
+pub mod durability;
 mod echo;
 mod election;
 mod fencing;

@@ -14,7 +14,39 @@ The calls and settings of every workload. [Choose a workload](../guides/workload
 A call has a function `f`, and may have a `key` and a `value`. The tables show an example of each, in the JSON of an adapter's program
 and of `history.jsonl`. An empty cell means that the field is missing or null. Settings go under `workloads.NAME`, and an adapter gets
 them as the value of its first call, `prepare`. The first level under `--expect` is the default, unless the target promises another.
+
+Each workload is tested on a simulated system that is sabotaged, in mid-run and at the end: all its data is gone, or the oldest, the
+newest or one element; it goes back to an earlier state; it applies a write twice, or acknowledges writes and drops them; one key, queue or
+watch is silent (it shows nothing) or dead (it gives no answer). The run must fail at the weakest and the strongest level. What is silent or
+dead may also make it `unknown`. The exceptions stand under each workload.
 ";
+
+/// Cells of the table of sabotage that may pass.
+#[derive(serde::Deserialize)]
+struct Unseen {
+    workloads: Vec<String>,
+    ways: Vec<String>,
+    when: Option<String>,
+    except: Option<Vec<String>>,
+    why: String,
+}
+
+fn unseen(workload: &str) -> String {
+    let table = include_str!("../../workloads/src/flawed/sabotage/unseen.yaml");
+    let mut table: Vec<Unseen> = serde_yaml::from_str(table).unwrap();
+    table.retain(|it| it.workloads.iter().any(|name| name == workload));
+    let row = |it: Unseen| {
+        let except = it
+            .except
+            .map(|levels| format!("but not at `{}`", levels.join("` or `")));
+        let cells = Vec::from_iter(it.ways.into_iter().chain(it.when).chain(except));
+        format!("| {} | {} |\n", cells.join(", "), it.why)
+    };
+    match String::from_iter(table.into_iter().map(row)) {
+        rows if rows.is_empty() => rows,
+        rows => format!("\n| sabotage that can pass | why |\n|---|---|\n{rows}"),
+    }
+}
 
 /// Checks that the codec reads the example of a function, and writes it back as the same function with the same key and result.
 fn check<W: Workload>(f: &str, example: &calls::Call) {
@@ -70,7 +102,7 @@ fn section<W: Workload>() -> String {
             text += &format!("| `{name}` | `{}` | {about} |\n", defaults[*name]);
         }
     }
-    text
+    text + &unseen(W::NAME)
 }
 
 macro_rules! sections {

@@ -6,6 +6,7 @@ mod couchbase;
 mod health;
 mod lab;
 mod lies;
+mod losses;
 mod runs;
 use crate::support;
 mod workloads;

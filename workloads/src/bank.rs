@@ -4,7 +4,7 @@
 //! Half of all calls are reads, since only a read can show that money was lost or created. Amounts are small, so that few
 //! transfers are refused for lack of money.
 
-use checkers::{Balances, convergence::Holds, online::Alone, sieve::{self, Sieve}};
+use checkers::{Balances, convergence::Holds, durability::{Durability, Effect}, online::Alone, sieve::{self, Sieve}};
 use generator::{GeneratorExt as _, from_fn, phases, repeat};
 use history::{
     History, Key,
@@ -98,6 +98,21 @@ impl Workload for Banks {
         vec!["no-overdraft", "constant-total"]
     }
 
+    fn durability(_: &str) -> Option<Durability<Bank>> {
+        Some(Durability::of_balances(|call, answer, tell| match (call, answer) {
+            (BankCall::Transfer { from, to, amount }, _) => {
+                tell((from.clone(), None), Effect::Moves(amount.saturating_neg()));
+                tell((to.clone(), None), Effect::Moves(*amount));
+            }
+            (_, Some(BankReturn::Balances(all))) => {
+                for (account, balance) in all {
+                    tell((account.clone(), None), balance.map_or(Effect::Shows(&[]), Effect::ShowsBalance));
+                }
+            }
+            _ => {}
+        }))
+    }
+
     fn is_read(call: &BankCall) -> bool {
         *call == BankCall::Read
     }
@@ -149,7 +164,7 @@ impl Workload for Banks {
         Some(Load {
             // Read the initial balances before any transfer, because every later read is compared with them.
             calls: phases([repeat(BankCall::Read).until_ok().boxed(), calls.boxed()]).boxed(),
-            last: last::each_once::<Bank>(|| vec![BankCall::Read]),
+            last: last::each_once::<Bank>(conditions.settle, || vec![BankCall::Read]),
             watch: Some(Box::new(Alone::new("bank", opened))),
         })
     }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use checkers::{Bounds, ConvergingBounds, EventualBounds, convergence::Holds, online};
+use checkers::{Bounds, ConvergingBounds, EventualBounds, convergence::Holds, durability::{Durability, Effect}, online};
 use generator::{GeneratorExt as _, Rng, from_fn};
 use history::{
     History, Key,
@@ -86,6 +86,18 @@ impl Workload for Counters {
         vec!["bounded", "eventual", "everywhere"]
     }
 
+    fn durability(expect: &str) -> Option<Durability<Counter>> {
+        let durability = Durability::<Counter>::of_balances(|call, answer, tell| {
+            let place = (call.key.clone().unwrap_or(Key::Int(0)), None);
+            match (call.op, answer) {
+                (CounterOp::Add(amount), _) => tell(place, Effect::Counts(amount)),
+                (_, Some(CounterReturn::Value(value))) => tell(place, Effect::ShowsBalance(*value)),
+                _ => {}
+            }
+        });
+        Self::ONLY_AT_THE_END.contains(&expect).then_some(durability)
+    }
+
     fn is_read(call: &CounterCall) -> bool {
         call.op == CounterOp::Read
     }
@@ -141,7 +153,7 @@ impl Workload for Counters {
         });
         Some(Load {
             calls: calls.boxed(),
-            last: last::each_once::<Counter>(move || {
+            last: last::each_once::<Counter>(conditions.settle, move || {
                 let all = 0..i64::from(keys);
                 let read = |key| CounterCall {
                     key: Some(Key::Int(key)),

@@ -36,7 +36,7 @@ impl Workload for Echoes {
         Ok(vec![Box::new(Repeats)])
     }
 
-    fn load((): &(), _: &Conditions) -> Option<Load<Echo>> {
+    fn load((): &(), conditions: &Conditions) -> Option<Load<Echo>> {
         let mut said = 0;
         let calls = from_fn(move |_| {
             said += 1;
@@ -44,7 +44,7 @@ impl Workload for Echoes {
         });
         Some(Load {
             calls: calls.boxed(),
-            last: last::each_once::<Echo>(|| vec![EchoCall("Please echo the last word".to_owned())]),
+            last: last::each_once::<Echo>(conditions.settle, || vec![EchoCall("Please echo the last word".to_owned())]),
             watch: None,
         })
     }

@@ -36,11 +36,11 @@ impl Workload for Elections {
         Ok(vec![Box::new(OneLeaderPerTerm)])
     }
 
-    fn load((): &(), _: &Conditions) -> Option<Load<Election>> {
+    fn load((): &(), conditions: &Conditions) -> Option<Load<Election>> {
         let ask = ElectionCall { key: None };
         Some(Load {
             calls: repeat(ask.clone()).boxed(),
-            last: last::each_once::<Election>(move || vec![ask]),
+            last: last::each_once::<Election>(conditions.settle, move || vec![ask]),
             watch: None,
         })
     }

@@ -1,13 +1,15 @@
-//! Extends the final reads of a workload to every node, and repeats them while the nodes disagree.
+//! Extends the final reads of a workload to every node, and repeats them while the nodes disagree or lack a write.
 //!
 //! 1. The workload makes its own final calls, which read each key on some node.
 //! 2. Each of these reads is also sent to the nodes that have not answered it. A node gets `SWEEP` for this. If that is too short,
 //!    the keys that it has answered are a sample, which is spread evenly over all keys.
 //!    Of a very large number of reads, only a [`Sample`] is remembered for this.
-//! 3. A read whose answers differ is repeated on all nodes, until they agree or no answer has changed for the recovery time.
+//! 3. A read whose answers differ, or lack an acknowledged write, is repeated on all nodes, until that is over or no answer has changed
+//!    for the recovery time.
 //! 4. If they still differ, the node that has the most data is read last. So the finding does not depend on the order of the reads.
 //!
-//! A node that gives no answer is asked again until the recovery time is over. A node that refuses reads by design is not waited for.
+//! A node that gives no answer is asked again until the recovery time is over, and so is a read that no node answers. A node that
+//! refuses reads by design is not waited for.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -18,9 +20,10 @@ use std::{
 use checkers::{
     Refusals,
     convergence::{Contents, Holds, Sample},
+    durability::Durability,
 };
 use generator::{Boxed, Context, Generator, Next, Worker, Workers};
-use history::{Codec, Event, Moment, Nanos, NodeId, Outcome};
+use history::{Codec, Event, Index, Moment, Nanos, NodeId, Outcome, Span};
 
 /// The time for which a node is asked for keys that it has not answered yet.
 const SWEEP: Duration = Duration::from_secs(20);
@@ -41,6 +44,7 @@ pub struct Everywhere<O: Codec> {
     is_read: fn(&O::Call) -> bool,
     holds: Holds<O>,
     refusals: Arc<Mutex<Refusals>>,
+    owed: Option<Arc<Mutex<Durability<O>>>>,
 }
 
 impl<O: Codec> Everywhere<O> {
@@ -57,10 +61,21 @@ impl<O: Codec> Everywhere<O> {
             is_read,
             holds,
             refusals: Arc::default(),
+            owed: None,
         }
     }
 
-    /// Returns the same calls, and learns from their outcomes how healthy nodes refuse reads. Use it for the main phase.
+    /// Also repeats the reads that lack a write which this check demands.
+    #[must_use]
+    pub fn awaiting(self, durability: Option<Durability<O>>) -> Self {
+        let owed = durability
+            .filter(Durability::waits)
+            .map(|it| Arc::new(Mutex::new(it)));
+        Self { owed, ..self }
+    }
+
+    /// Returns the same calls, and learns from their outcomes what is written, and how healthy nodes refuse reads.
+    /// Use it for the main phase.
     pub fn watching(&self, calls: Boxed<O>) -> Boxed<O> {
         Box::new(Watching {
             calls,
@@ -68,6 +83,8 @@ impl<O: Codec> Everywhere<O> {
             is_read: self.is_read,
             reading: Workers::NONE,
             refusals: Arc::clone(&self.refusals),
+            owed: self.owed.clone(),
+            open: BTreeMap::new(),
         })
     }
 
@@ -86,6 +103,7 @@ impl<O: Codec> Everywhere<O> {
             reads: Vec::new(),
             places: BTreeMap::new(),
             sample: Sample::default(),
+            unanswered: BTreeMap::new(),
             open: BTreeMap::new(),
             changed: Nanos(0),
             deadline: None,
@@ -96,8 +114,8 @@ impl<O: Codec> Everywhere<O> {
     }
 }
 
-fn lock(refusals: &Mutex<Refusals>) -> MutexGuard<'_, Refusals> {
-    refusals.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn later(time: Nanos, by: Duration) -> Nanos {
@@ -115,6 +133,39 @@ struct Watching<O: Codec> {
     /// The workers whose open call is a read.
     reading: Workers,
     refusals: Arc<Mutex<Refusals>>,
+    owed: Option<Arc<Mutex<Durability<O>>>>,
+    open: BTreeMap<Worker, (O::Call, Index, Nanos)>,
+}
+
+impl<O: Codec> Watching<O> {
+    /// Takes note of what a call writes.
+    fn record(&mut self, worker: Worker, event: &Event<O>) {
+        let Some(owed) = &self.owed else { return };
+        match (&event.moment, self.open.remove(&worker)) {
+            (Moment::Invoke(call), _) => {
+                _ = self
+                    .open
+                    .insert(worker, (call.clone(), event.index, event.time))
+            }
+            // After a crash, a generator is shown calls that nobody has made. They have no place in the history.
+            (Moment::Complete(outcome), Some((call, invoked, start))) if invoked != event.index => {
+                let call = Span {
+                    call,
+                    outcome: outcome.clone(),
+                    process: event.process,
+                    node: Some(NodeId((worker % self.nodes) as u16)),
+                    invoked,
+                    completed: Some(event.index),
+                    start,
+                    end: Some(event.time),
+                };
+                let mut owed = lock(owed);
+                owed.record(&call, &(Nanos(u64::MAX)..=Nanos(u64::MAX)));
+                owed.forget(event.index);
+            }
+            (Moment::Complete(_), _) => {}
+        }
+    }
 }
 
 impl<O: Codec> Generator<O> for Watching<O> {
@@ -131,6 +182,7 @@ impl<O: Codec> Generator<O> for Watching<O> {
             }
             _ => {}
         }
+        self.record(worker, event);
         self.calls.update(cx, event);
     }
 }
@@ -145,6 +197,8 @@ struct Reading<O: Codec> {
     /// The position of each read in `reads`, by its description.
     places: BTreeMap<String, usize>,
     sample: Sample,
+    /// The workload's own reads whose last attempt has failed, each with the time since which it fails.
+    unanswered: BTreeMap<String, (O::Call, Nanos)>,
     /// The open call of each worker, and the time at which it began.
     open: BTreeMap<Worker, (O::Call, Nanos)>,
     /// The last time at which a node changed an answer.
@@ -178,8 +232,10 @@ struct Read<C> {
     answers: BTreeMap<usize, (Contents, Nanos)>,
     /// For each node on which the read fails, the number of failures in a row.
     failures: BTreeMap<usize, u32>,
-    /// The last time at which a node gave a new answer.
+    /// The last time at which a node gave a new answer. If none has, the time of the first failure.
     since: Nanos,
+    /// Whether the last answer lacks an acknowledged write.
+    lacks: bool,
 }
 
 impl<C> Read<C> {
@@ -211,13 +267,17 @@ impl<O: Codec> Reading<O> {
     fn is_due(&self, read: usize, node: usize, now: Nanos) -> bool {
         let (read, state) = (&self.reads[read], &self.nodes[node]);
         let hopeless = state.has_answered && read.failures.get(&node).is_some_and(|n| *n >= TRIES);
+        if read.answers.is_empty() {
+            return !state.given_up && now < later(read.since, self.plan.patience);
+        }
         if state.given_up || hopeless {
             return false;
         }
         match read.answers.get(&node) {
             None => state.sweeps_until.is_none_or(|until| now < until),
             Some((_, began)) => {
-                read.differs() && *began < later(read.since.max(self.changed), self.plan.patience)
+                (read.lacks || read.differs())
+                    && *began < later(read.since.max(self.changed), self.plan.patience)
             }
         }
     }
@@ -272,19 +332,19 @@ impl<O: Codec> Reading<O> {
         None
     }
 
-    fn answered(
-        &mut self,
-        node: usize,
-        call: O::Call,
-        contents: Contents,
-        began: Nanos,
-        now: Nanos,
-    ) {
-        let state = &mut self.nodes[node];
-        (state.has_answered, state.failing, state.given_up) = (true, None, false);
-        if self.deadline.is_some() {
-            state.sweeps_until.get_or_insert(later(now, SWEEP));
+    /// Keeps track of the workload's own reads that have not succeeded.
+    fn follow(&mut self, call: &O::Call, is_ok: bool, now: Nanos) {
+        if !is_ok {
+            self.unanswered
+                .entry(O::describe_call(call))
+                .or_insert_with(|| (call.clone(), now));
+        } else if !self.unanswered.is_empty() {
+            self.unanswered.remove(&O::describe_call(call));
         }
+    }
+
+    /// Returns the position of a read, which may be a new one.
+    fn place(&mut self, call: O::Call, now: Nanos) -> usize {
         let at = *self
             .places
             .entry(O::describe_call(&call))
@@ -295,18 +355,39 @@ impl<O: Codec> Reading<O> {
                 answers: BTreeMap::new(),
                 failures: BTreeMap::new(),
                 since: now,
+                lacks: false,
             });
         }
+        at
+    }
+
+    fn answered(
+        &mut self,
+        node: usize,
+        call: O::Call,
+        (contents, lacks): (Contents, bool),
+        began: Nanos,
+        now: Nanos,
+    ) {
+        let state = &mut self.nodes[node];
+        (state.has_answered, state.failing, state.given_up) = (true, None, false);
+        if self.deadline.is_some() {
+            state.sweeps_until.get_or_insert(later(now, SWEEP));
+        }
+        let at = self.place(call, now);
         let read = &mut self.reads[at];
         match read.answers.get(&node) {
             Some((before, _)) if *before == contents => {}
             Some(_) => self.changed = now,
             None => read.since = now,
         }
+        read.lacks = lacks;
         read.failures.remove(&node);
         read.answers.insert(node, (contents, began));
-        // Only the workload's own calls add reads, so no queue refers to a position yet.
-        self.sample.thin(&mut self.reads, &mut self.places);
+        // No queue refers to a position yet.
+        if self.deadline.is_none() {
+            self.sample.thin(&mut self.reads, &mut self.places);
+        }
     }
 
     fn failed(&mut self, node: usize, call: &O::Call, is_usual: bool, now: Nanos) {
@@ -332,6 +413,9 @@ impl<O: Codec> Generator<O> for Reading<O> {
         }
         if self.deadline.is_none() && !cx.idle() {
             return Next::Pending;
+        }
+        for (call, since) in std::mem::take(&mut self.unanswered).into_values() {
+            self.place(call, since);
         }
         if cx.now
             >= *self
@@ -372,10 +456,20 @@ impl<O: Codec> Generator<O> for Reading<O> {
             return;
         };
         let node = worker % self.nodes.len();
+        if self.deadline.is_none() && !crate::last::is_garbage(outcome) {
+            self.follow(&call, matches!(outcome, Outcome::Ok(_)), event.time);
+        }
         lock(&self.plan.refusals).record(NodeId(node as u16), outcome, true);
         match outcome {
             Outcome::Ok(ret) => match (self.plan.holds)(&call, ret) {
-                Some(contents) => self.answered(node, call, contents, began, event.time),
+                Some(contents) => {
+                    let lacks = self
+                        .plan
+                        .owed
+                        .as_ref()
+                        .is_some_and(|owed| lock(owed).lacks(&call, ret));
+                    self.answered(node, call, (contents, lacks), began, event.time);
+                }
                 None => self.failed(node, &call, false, event.time),
             },
             Outcome::Fail(reason) | Outcome::Info(reason) => {

@@ -94,7 +94,7 @@ impl Workload for Jobs {
         let calls = follower(Some(settings.records)).boxed();
         let wait = follower(None).rate(WAITING, conditions.seed.derive("job"));
         let wait = wait.time_limit(Self::waits_at_the_end(conditions));
-        let read_all = last::each_once::<Job>(move || {
+        let read_all = last::each_once::<Job>(conditions.settle, move || {
             let jobs = 1..=progress.lock().newest;
             jobs.map(|job| call(job, JobOp::Read)).collect()
         });

@@ -2,8 +2,8 @@
 //!
 //! With `each_once`, each call must succeed on at least one client. With `until`, each call must succeed on every client. In both
 //! cases, every client must make at least one call: a node might never catch up with the others, and only a client of that node
-//! would notice. A failed call is retried after a pause, since a cluster that was just healed may need a moment. The number of
-//! attempts is limited, since the cluster might never recover.
+//! would notice. A failed call is retried after a pause, since a cluster that was just healed may need a moment. It is given up
+//! when it has failed for the recovery time.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -14,26 +14,33 @@ use generator::{Boxed, Context, Generator, Next, Worker, Workers};
 use history::{Event, Moment, Nanos, Operation, Outcome};
 
 /// The number of times that a failed call is retried on its assigned client. If all these retries fail, any client may make the
-/// call, and the count starts again. A call that is open to all clients is given up after this number of retries.
+/// call, and the count starts again. A call that is open to all clients gets at least this number of retries.
 const TRIES: u32 = 12;
 /// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(300);
 
+/// Returns whether a call met a corrupt value. That fails the run, and waiting does not mend it.
+pub(crate) fn is_garbage<R>(outcome: &Outcome<R>) -> bool {
+    matches!(outcome, Outcome::Fail(why) | Outcome::Info(why) if checkers::health::Intact::reports(why))
+}
+
 /// Repeats each call until it has succeeded, and gives every client at least one call. The function `calls` runs when the final
 /// phase begins.
 pub(crate) fn each_once<O: Operation>(
+    patience: Duration,
     calls: impl FnOnce() -> Vec<O::Call> + Send + 'static,
 ) -> Boxed<O> {
-    last(calls, |_| true, false)
+    last(patience, calls, |_| true, false)
 }
 
 /// Makes every client repeat every call until `enough` accepts an answer. Because all clients take part, the calls also find data
 /// that only one client has. For example, a client may have fetched messages from a queue but not returned them yet.
 pub(crate) fn until<O: Operation>(
+    patience: Duration,
     calls: impl FnOnce() -> Vec<O::Call> + Send + 'static,
     enough: fn(&O::Return) -> bool,
 ) -> Boxed<O> {
-    last(calls, enough, true)
+    last(patience, calls, enough, true)
 }
 
 /// Passes calls through, and tells how many remain. `gain` says how many units of work an answer has done, and `total` how many there
@@ -85,11 +92,13 @@ impl<O: Operation, T: Fn(usize) -> u64 + Send> Generator<O> for Measured<O, T> {
 }
 
 fn last<O: Operation>(
+    patience: Duration,
     calls: impl FnOnce() -> Vec<O::Call> + Send + 'static,
     enough: fn(&O::Return) -> bool,
     all_by_each: bool,
 ) -> Boxed<O> {
     Box::new(Last::<O> {
+        patience,
         calls: Some(Box::new(calls)),
         enough,
         all_by_each,
@@ -102,6 +111,8 @@ fn last<O: Operation>(
 }
 
 struct Last<O: Operation> {
+    /// The recovery time.
+    patience: Duration,
     calls: Option<Box<dyn FnOnce() -> Vec<O::Call> + Send>>,
     enough: fn(&O::Return) -> bool,
     /// Whether every client makes every call. If not, one client is enough for each call.
@@ -120,6 +131,8 @@ struct Task<C> {
     call: C,
     on: Option<Worker>,
     tries: u32,
+    /// The time since which the call has failed.
+    failing: Option<Nanos>,
     not_before: Nanos,
 }
 
@@ -142,6 +155,7 @@ impl<O: Operation> Last<O> {
                 call: call.clone(),
                 on: Some(worker),
                 tries: 0,
+                failing: None,
                 not_before: Nanos(0),
             }));
         }
@@ -180,6 +194,7 @@ impl<O: Operation> Generator<O> for Last<O> {
                 call,
                 on: None,
                 tries: 0,
+                failing: None,
                 not_before: cx.now,
             };
             return self.give(task, &free);
@@ -213,18 +228,24 @@ impl<O: Operation> Generator<O> for Last<O> {
         }
         match outcome {
             Outcome::Ok(ret) if (self.enough)(ret) => return,
-            Outcome::Ok(_) => task.tries = 0,
+            Outcome::Ok(_) => (task.tries, task.failing) = (0, None),
             Outcome::Fail(_) | Outcome::Info(_) => {
                 task.tries += 1;
+                task.failing.get_or_insert(cx.now);
                 task.not_before = Nanos(cx.now.0 + PAUSE.as_nanos() as u64);
             }
         }
         if task.tries > TRIES {
-            // Open the call to all clients, since another client may get an answer. If it was already open to all, give up.
-            if task.on.take().is_none() {
+            // Open the call to all clients, since another client may get an answer.
+            if task.on.take().is_some() {
+                task.tries = 0;
+            } else if is_garbage(outcome)
+                || task
+                    .failing
+                    .is_some_and(|since| cx.now.since(since) >= self.patience)
+            {
                 return;
             }
-            task.tries = 0;
         }
         self.due.push(task);
     }
@@ -277,7 +298,11 @@ mod tests {
     fn every_key_is_read_and_every_client_reads() {
         for (keys, clients) in [(3, 5), (5, 3), (40, 4)] {
             let ok = |_: &RegisterCall| (10, Outcome::Ok(Value(None)));
-            let events = simulate(clients, each_once::<Register>(move || reads(keys)), ok);
+            let events = simulate(
+                clients,
+                each_once::<Register>(Duration::ZERO, move || reads(keys)),
+                ok,
+            );
             let (read, by, calls) = seen(&events);
             assert_eq!(read.len(), keys as usize);
             assert_eq!(by.len(), clients);
@@ -300,7 +325,7 @@ mod tests {
             }
         }
         let calls = measured(
-            each_once::<Register>(|| reads(4)),
+            each_once::<Register>(Duration::ZERO, || reads(4)),
             |_| 5,
             |workers| 10 * workers as u64,
         );
@@ -322,13 +347,29 @@ mod tests {
                 _ => (10, Outcome::Info(Reason::new("simulated"))),
             }
         };
-        let events = simulate(4, each_once::<Register>(|| reads(9)), flaky);
+        let events = simulate(4, each_once::<Register>(Duration::ZERO, || reads(9)), flaky);
         assert_eq!(seen(&events).0.len(), 9);
 
         let dead = |_: &RegisterCall| (10, Outcome::Fail(Reason::new("simulated")));
-        let events = simulate(4, each_once::<Register>(|| reads(9)), dead);
+        let events = simulate(4, each_once::<Register>(Duration::ZERO, || reads(9)), dead);
         let (read, _, calls) = seen(&events);
         assert!(read.is_empty() && calls > 9 * TRIES as usize);
+    }
+
+    #[test]
+    fn a_call_that_fails_is_repeated_for_the_recovery_time_unless_it_meets_garbage() {
+        for (class, seconds) in [("unavailable", 60), (history::CORRUPT_VALUE, 7)] {
+            let dead = |_: &RegisterCall| (10, Outcome::Fail(Reason::new(class)));
+            let events = simulate(
+                1,
+                each_once::<Register>(Duration::from_secs(60), || reads(1)),
+                dead,
+            );
+            assert_eq!(
+                events.last().unwrap().time.since(Nanos(0)).as_secs(),
+                seconds
+            );
+        }
     }
 
     #[test]
@@ -339,7 +380,11 @@ mod tests {
             (10, Outcome::Ok(Value((left >= 0).then_some(left))))
         };
         let empty = |ret: &_| *ret == Value(None);
-        let events = simulate(2, until::<Register>(|| reads(3), empty), countdown);
+        let events = simulate(
+            2,
+            until::<Register>(Duration::ZERO, || reads(3), empty),
+            countdown,
+        );
         assert_eq!(seen(&events).2, 7 + 2 * 3, "each client makes each call");
     }
 }

@@ -8,8 +8,6 @@
 pub mod everywhere;
 mod excerpt;
 #[cfg(test)]
-mod flawed;
-#[cfg(test)]
 mod honest;
 mod keys;
 mod last;
@@ -83,6 +81,10 @@ workloads! {
     revisions::Revisions,
     consumers::Consumers,
 }
+
+// It uses `every_workload!`, and so must follow it.
+#[cfg(test)]
+mod flawed;
 
 pub use register::{RegisterWorkload, Values};
 pub use streams::StreamSettings;

@@ -1,7 +1,7 @@
 //! The workload of transactions that append to lists and read them. It follows Elle (Kingsbury & Alvaro 2020): the content of a
 //! list shows the order of its appends, so cycles between transactions can be found in linear time.
 
-use checkers::{convergence::Holds, sieve::{self, Sieve}, txn::Level};
+use checkers::{convergence::Holds, durability::Durability, sieve::{self, Sieve}, txn::Level};
 use generator::Rng;
 use history::{History, Txn, TxnCall, TxnOp, TxnStep, foreign::Imported};
 
@@ -35,6 +35,10 @@ impl Workload for ListAppend {
 
     fn level(name: &str) -> Option<&'static str> {
         crate::levels::of_transactions(name)
+    }
+
+    fn durability(expect: &str) -> Option<Durability<Txn>> {
+        Some(transactions::durability(expect))
     }
 
     fn is_read(call: &TxnCall) -> bool {

@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use checkers::{Fencing, MutualExclusion, convergence::Holds};
+use checkers::{Fencing, MutualExclusion, convergence::Holds, durability::{Durability, Effect}};
 use generator::{Context, Generator, GeneratorExt as _, Next, Rng, each_process};
 use history::{
     Event, History, Key, Moment, Nanos, Outcome,
@@ -108,6 +108,14 @@ impl Workload for Locks {
         vec!["mutual-exclusion", "fenced"]
     }
 
+    fn durability(_: &str) -> Option<Durability<Protected>> {
+        Some(Durability::of(|call, answer, tell| match (call, answer) {
+            (ProtectedCall::Write { key: Some(key), token, .. }, _) => tell((key.clone(), None), Effect::Adds(*token)),
+            (ProtectedCall::Read { key: Some(key) }, Some(ProtectedReturn::Tokens(all))) => tell((key.clone(), None), Effect::Shows(all)),
+            _ => {}
+        }))
+    }
+
     fn is_read(call: &ProtectedCall) -> bool {
         match call {
             ProtectedCall::Lock(call) => call.op == LockOp::Acquire,
@@ -156,7 +164,7 @@ impl Workload for Locks {
         });
         Some(Load {
             calls: calls.boxed(),
-            last: last::each_once::<Protected>(move || {
+            last: last::each_once::<Protected>(conditions.settle, move || {
                 let read = |key| ProtectedCall::Read { key: Some(key) };
                 begun.all().map(read).collect()
             }),

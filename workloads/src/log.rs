@@ -1,7 +1,7 @@
 //! The workload for logs of messages: producers send messages, and consumers poll for them. It is modelled on Jepsen's workload
 //! `kafka`.
 
-use checkers::{Streams as Judge, sieve::{self, Sieve}};
+use checkers::{Streams as Judge, durability::Durability, sieve::{self, Sieve}};
 use history::{
     Codec, History,
     foreign::Imported,
@@ -36,6 +36,10 @@ impl Workload for Logs {
 
     fn expects() -> Vec<&'static str> {
         vec!["ordered"]
+    }
+
+    fn durability(_: &str) -> Option<Durability<Log>> {
+        Some(Durability::of_logs())
     }
 
     fn is_read(call: &LogCall) -> bool {

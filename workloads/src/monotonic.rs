@@ -115,7 +115,7 @@ impl Workload for Timestamps {
         });
         Some(Load {
             calls: calls.boxed(),
-            last: last::each_once::<Monotonic>(move || {
+            last: last::each_once::<Monotonic>(conditions.settle, move || {
                 let op = MonotonicOp::Read;
                 let read = |key| MonotonicCall { key: Some(key), op };
                 begun.all().map(read).collect()

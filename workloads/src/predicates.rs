@@ -15,8 +15,10 @@ use std::{
 };
 
 use checkers::{
+    Checker,
     convergence::{Contents, Holds},
-    txn::{Level, Phantoms},
+    durability::{Durability, Effect},
+    txn::{Level, Phantoms, Scans},
 };
 use generator::{GeneratorExt as _, Rng, from_fn};
 use history::{
@@ -29,6 +31,7 @@ use rand::RngExt as _;
 use crate::{
     Checks, Conditions, Error, Load, Reads, TransactionSettings, Workload, excerpt, last,
     reading::{self, Assumed, Reading, Text},
+    transactions,
 };
 
 /// Transactions on the rows of a table.
@@ -177,6 +180,34 @@ impl Workload for Tables {
         Phantoms::LEVELS.iter().map(|level| level.name()).collect()
     }
 
+    fn durability(expect: &str) -> Option<Durability<Predicates>> {
+        let durability = Durability::<Predicates>::of(|call, answer, tell| {
+            for (at, step) in call.iter().enumerate() {
+                let place = |id| (Key::Int(step.group), Some(id));
+                match (step.op, answer.and_then(|all| all.get(at)).map(Vec::as_slice)) {
+                    (RowOp::Insert(id, amount), _) | (RowOp::Update(id, amount), Some([_, ..])) => tell(place(id), Effect::Adds(amount)),
+                    (RowOp::Delete(id), None | Some([_, ..])) => tell(place(id), Effect::Deletes),
+                    (RowOp::Range(from, to), Some(rows)) => {
+                        for id in from.max(0)..=to.min(2 * NEWCOMERS) {
+                            let row = rows.iter().find(|(other, _)| *other == id);
+                            tell(place(id), Effect::Shows(row.map_or(&[], |(_, amounts)| amounts)));
+                        }
+                    }
+                    _ => {}
+                }
+            }
+        });
+        Some(durability.fresh(transactions::is_fresh(expect)))
+    }
+
+    /// At the levels with snapshots, a row that is missed closes a cycle.
+    fn checkers_of_runs(expect: &str) -> Vec<Box<dyn Checker<Predicates>>> {
+        match expect.parse() {
+            Ok(Level::ReadCommitted | Level::RepeatableRead) => vec![Box::new(Scans::default())],
+            _ => Vec::new(),
+        }
+    }
+
     fn is_read(call: &Vec<RowStep>) -> bool {
         call.iter().any(|step| !step.writes())
     }
@@ -219,7 +250,7 @@ impl Workload for Tables {
         for _ in 0..=settings.keys.div_ceil(3) {
             steps.begin_group();
         }
-        let last = last::each_once::<Predicates>(move || {
+        let last = last::each_once::<Predicates>(conditions.settle, move || {
             let all = Vec::from_iter((0..begun.load(Relaxed)).map(|group| RowStep::new(group, RowOp::Range(0, 2 * NEWCOMERS))));
             all.chunks(READ_TOGETHER).map(<[_]>::to_vec).collect()
         });

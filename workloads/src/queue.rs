@@ -117,7 +117,7 @@ impl Workload for Queues {
             };
             (0..i64::from(keys)).map(dequeue).collect()
         };
-        let last = last::until::<Queue>(dequeue, |ret| *ret == QueueReturn::Message(None));
+        let last = last::until::<Queue>(conditions.settle, dequeue, |ret| *ret == QueueReturn::Message(None));
         let backlog = Arc::default();
         Some(Load {
             calls: Box::new(Counting(calls.boxed(), Arc::clone(&backlog))),

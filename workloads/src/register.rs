@@ -15,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use checkers::{
     BoundedStaleness, Checker, Linearizable,
     convergence::Holds,
+    durability::{Durability, Effect},
     online,
     sieve::{self, Sieve},
     weak::{Guarantee, Sessions},
@@ -106,6 +107,22 @@ impl Workload for Registers {
     fn expects() -> Vec<&'static str> {
         let weaker = Guarantee::ALL.map(Guarantee::name);
         [&[LINEARIZABLE, "2-atomic"][..], &weaker].concat()
+    }
+
+    fn durability(expect: &str) -> Option<Durability<Register>> {
+        let durability = Durability::<Register>::of(|call, answer, tell| {
+            let mut tell = |effect| tell((call.key.clone(), None), effect);
+            match (call.op, answer) {
+                (RegisterOp::Write(value), _) => tell(Effect::Sets(value)),
+                (RegisterOp::Cas { from, to }, _) => {
+                    tell(Effect::Replaces(from));
+                    tell(Effect::Sets(to));
+                }
+                (RegisterOp::Read, Some(RegisterReturn::Value(value))) => tell(value.map_or(Effect::Shows(&[]), Effect::ShowsValue)),
+                (RegisterOp::Read, _) => {}
+            }
+        });
+        (expect != LINEARIZABLE).then_some(durability)
     }
 
     fn is_read(call: &RegisterCall) -> bool {

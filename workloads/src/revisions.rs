@@ -304,11 +304,11 @@ impl Workload for Revisions {
         };
         let all = MvccCall::Range { from: 0, to: keys - 1, revision: None };
         let (tail, follows) = (Arc::clone(&calls.tail), calls.lacks.has("follow"));
-        let watches = last::each_once::<Mvcc>(move || {
+        let watches = last::each_once::<Mvcc>(conditions.settle, move || {
             let revision = tail.load(Relaxed);
             Vec::from_iter((follows && revision > 0).then_some(MvccCall::Follow { from: 0, to: keys - 1, revision }))
         });
-        let last = last::each_once::<Mvcc>(|| vec![all]).then(watches).boxed();
+        let last = last::each_once::<Mvcc>(conditions.settle, || vec![all]).then(watches).boxed();
         Some(Load { calls: Box::new(calls), last, watch: None })
     }
 }

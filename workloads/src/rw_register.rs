@@ -1,7 +1,7 @@
 //! The workload of transactions that read and write registers. It follows Elle (Kingsbury & Alvaro 2020). Registers reveal less
 //! about the order of writes than lists do, but most databases support registers.
 
-use checkers::convergence::Holds;
+use checkers::{convergence::Holds, durability::Durability};
 use generator::Rng;
 use history::{
     History, Txn, TxnCall, TxnOp, TxnStep,
@@ -39,6 +39,10 @@ impl Workload for RwRegister {
 
     fn level(name: &str) -> Option<&'static str> {
         crate::levels::of_transactions(name)
+    }
+
+    fn durability(expect: &str) -> Option<Durability<Txn>> {
+        Some(transactions::durability(expect))
     }
 
     fn is_read(call: &TxnCall) -> bool {

@@ -139,7 +139,7 @@ impl Workload for Sets {
         });
         Some(Load {
             calls: calls.boxed(),
-            last: last::each_once::<Set>(move || {
+            last: last::each_once::<Set>(conditions.settle, move || {
                 let op = SetOp::Read;
                 let read = |key| SetCall { key: Some(key), op };
                 begun.all().map(read).collect()

@@ -8,7 +8,7 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use checkers::{CausalReverse, LongFork, Sequential, convergence::Holds};
+use checkers::{CausalReverse, LongFork, Sequential, convergence::Holds, durability::{Durability, Effect}};
 use generator::{GeneratorExt as _, from_fn};
 use history::{
     History, Key,
@@ -57,6 +57,18 @@ impl Workload for Snapshots {
 
     fn expects() -> Vec<&'static str> {
         vec!["snapshot-isolation", "strict-serializable", "sequential"]
+    }
+
+    fn durability(_: &str) -> Option<Durability<Snapshot>> {
+        Some(Durability::of(|call, answer, tell| match (call, answer) {
+            (SnapshotCall::Write { key, value }, _) => tell((key.clone(), None), Effect::Adds(*value)),
+            (SnapshotCall::Read(keys), Some(SnapshotReturn::Values(values))) => {
+                for (key, value) in keys.iter().zip(values) {
+                    tell((key.clone(), None), Effect::Shows(value.as_slice()));
+                }
+            }
+            _ => {}
+        }))
     }
 
     fn is_read(call: &SnapshotCall) -> bool {
@@ -119,7 +131,7 @@ impl Workload for Snapshots {
         });
         Some(Load {
             calls: calls.boxed(),
-            last: last::each_once::<Snapshot>(move || {
+            last: last::each_once::<Snapshot>(conditions.settle, move || {
                 let recent = lately.lock().unwrap_or_else(PoisonError::into_inner);
                 let newest = match recent.back() {
                     Some(Key::Int(newest)) => *newest,

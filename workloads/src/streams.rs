@@ -4,13 +4,15 @@
 //! A client either sends or consumes for its whole life. If the result of a call is unknown, the client is replaced by a new one,
 //! which must choose its logs again. At the end every client polls, and a few clients read all logs from the start.
 
+mod looking;
+
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
-use checkers::{Streams as Judge, online::SoFar};
+use checkers::{Streams as Judge, durability::Messages, online::SoFar};
 use generator::{Boxed, Context, Generator, GeneratorExt as _, Next, Rng, each_process};
 use history::{
     Event, Key, Moment, Nanos, Outcome,
@@ -19,14 +21,13 @@ use history::{
 use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
 
+use self::looking::Looking;
 use crate::{Conditions, Load, Settings, Watches, last, workload::zero};
 
 /// The pause of a consumer after a poll that returned nothing.
 const PAUSE: Duration = Duration::from_millis(10);
 /// The pause of a slow watcher after each poll. Under load, the buffers on the way to it fill up, and the server has to hold changes back.
 const SLOW: Duration = Duration::from_secs(2);
-/// The time for which a consumer waits for a new message before giving up. This limit applies only to the final polls of a run.
-const QUIET: Duration = Duration::from_secs(5);
 /// At the end, one in this many clients reads all logs from the start.
 const READ_ALL: usize = 8;
 /// The largest number of messages in a transaction.
@@ -94,17 +95,10 @@ impl Streams {
             let rng = seed.nth(process.0.into()).rng();
             self.client(process.0 as usize % clients, rng, &shared, watched)
         });
+        let patience = conditions.settle;
         let last = each_process(move |process| {
             let from_start = (process.0 as usize % clients).is_multiple_of(READ_ALL);
-            let keys = self.all();
-            Looking {
-                consumer: Consumer::of(LogCall::Assign { keys, from_start }),
-                known: known.clone(),
-                all: from_start,
-                seen: BTreeMap::new(),
-                progress: None,
-                polled: false,
-            }
+            Looking::new(self.all(), from_start, known.clone(), patience)
         });
         Load {
             calls: calls.boxed(),
@@ -168,6 +162,12 @@ struct Known {
     heads: BTreeMap<Key, i64>,
     /// The number of old messages that consumers have received.
     reread: i64,
+    /// The messages that were acknowledged without an offset, and that no final poll has returned.
+    unplaced: Messages,
+    /// The last time at which a poll succeeded that is part of the final reading of all logs.
+    heard: Nanos,
+    /// Whether a client has finished that reading.
+    is_read: bool,
 }
 
 impl Shared {
@@ -223,6 +223,9 @@ impl Generator<Log> for Producer {
         };
         let mut shared = self.shared.lock();
         for both in asked.iter().zip(steps) {
+            if let (LogStep::Send { value, .. }, LogSeen::Sent(None)) = both {
+                shared.unplaced.insert(*value);
+            }
             if let (LogStep::Send { key, value }, LogSeen::Sent(Some(offset))) = both {
                 if self.deletes && Watches::is_deleted(key, *value) {
                     self.deletion = Some(LogStep::Send {
@@ -355,50 +358,6 @@ impl Generator<Log> for Consumer {
         if let Some(rest) = rest {
             self.rests = Nanos(event.time.0 + rest.as_nanos() as u64);
         }
-    }
-}
-
-/// A client that polls at the end of a run: once, or until it has all messages.
-struct Looking {
-    consumer: Consumer,
-    known: Shared,
-    /// Whether the client continues until it has every acknowledged message.
-    all: bool,
-    /// For each log, the largest offset that the client has received.
-    seen: BTreeMap<Key, i64>,
-    /// The time of the last poll that returned a message.
-    progress: Option<Nanos>,
-    polled: bool,
-}
-
-impl Looking {
-    fn has_seen_enough(&self) -> bool {
-        let has = |(log, head): (&Key, &i64)| self.seen.get(log).is_some_and(|seen| seen >= head);
-        self.polled && (!self.all || self.known.lock().heads.iter().all(has))
-    }
-}
-
-impl Generator<Log> for Looking {
-    fn next(&mut self, cx: &Context) -> Next<LogCall> {
-        let progress = *self.progress.get_or_insert(cx.now);
-        if self.has_seen_enough() || cx.now.since(progress) > QUIET {
-            return Next::Done;
-        }
-        self.consumer.next(cx)
-    }
-
-    fn update(&mut self, cx: &Context, event: &Event<Log>) {
-        self.consumer.update(cx, event);
-        for entry @ (log, records) in polled(event).into_iter().flatten() {
-            let offsets = records.iter().filter_map(|record| record.offset);
-            if let Some(offset) = offsets.max() {
-                self.seen.insert(log.clone(), offset);
-            }
-            if is_news(entry) {
-                self.progress = Some(event.time);
-            }
-        }
-        self.polled |= polled(event).is_some();
     }
 }
 

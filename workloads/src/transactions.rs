@@ -3,6 +3,7 @@
 use checkers::{
     Isolation,
     convergence::Contents,
+    durability::{Durability, Effect},
     txn::{Level, WithDeletes},
 };
 use generator::{Generator, GeneratorExt as _, Rng, from_fn};
@@ -97,6 +98,36 @@ pub(crate) fn holds(call: &TxnCall, ret: &TxnReturn) -> Option<Contents> {
     (!writes(call)).then(|| contents.collect())
 }
 
+/// Returns whether a level demands that a read shows every write that ended before it.
+pub(crate) fn is_fresh(expect: &str) -> bool {
+    expect.parse().is_ok_and(Level::needs_real_time)
+}
+
+/// Returns the check of the final reads at a level.
+pub(crate) fn durability(expect: &str) -> Durability<Txn> {
+    let durability = Durability::<Txn>::of(|call, answer, tell| {
+        let mut reads = answer.into_iter().flat_map(TxnReturn::reads);
+        for (at, step) in call.0.iter().enumerate() {
+            let writes = |later: &TxnStep| later.key == step.key && later.op != TxnOp::Read;
+            let effect = match step.op {
+                TxnOp::Append(element) => Effect::Adds(element),
+                TxnOp::Write(value) => Effect::Sets(value),
+                TxnOp::Read => match reads.next() {
+                    None => continue,
+                    Some(Seen::Nothing) => Effect::Shows(&[]),
+                    Some(Seen::List(list)) => Effect::Shows(list),
+                    Some(Seen::Value(value)) if call.0[at..].iter().any(writes) => {
+                        Effect::Replaces(value)
+                    }
+                    Some(Seen::Value(value)) => Effect::ShowsValue(value),
+                },
+            };
+            tell((step.key.clone(), None), effect);
+        }
+    });
+    durability.fresh(is_fresh(expect))
+}
+
 /// Returns the checker for the isolation level named by `expect`.
 pub(crate) fn checkers(assumed: &Assumed, expect: &str) -> Checks<Txn> {
     let between = Between::named(expect);
@@ -131,7 +162,7 @@ pub(crate) fn load(
     let seed = conditions.seed.derive("transactions");
     let keys = Keys::new(seed, settings.keys, settings.writes);
     let begun = keys.begun();
-    let last = last::each_once::<Txn>(move || {
+    let last = last::each_once::<Txn>(conditions.settle, move || {
         let all: Vec<Key> = begun.all().collect();
         let together = all.chunks(READ_TOGETHER);
         together

@@ -36,10 +36,10 @@ impl Workload for UniqueIds {
         Ok(vec![Box::new(Uniqueness)])
     }
 
-    fn load((): &(), _: &Conditions) -> Option<Load<ops::UniqueIds>> {
+    fn load((): &(), conditions: &Conditions) -> Option<Load<ops::UniqueIds>> {
         Some(Load {
             calls: repeat(UniqueIdsCall).boxed(),
-            last: last::each_once::<ops::UniqueIds>(|| vec![UniqueIdsCall]),
+            last: last::each_once::<ops::UniqueIds>(conditions.settle, || vec![UniqueIdsCall]),
             watch: Some(Box::new(online::Ids::default())),
         })
     }

@@ -4,7 +4,7 @@
 //! A log is a single key or a prefix. A negative message deletes the key that the positive message wrote. A target may also treat
 //! it as an ordinary message. Beside changes, a poll may return notices of progress and of compaction, which are checked, too.
 
-use checkers::Streams as Judge;
+use checkers::{Streams as Judge, durability::Durability};
 use history::{
     Codec, History, Key,
     foreign::Imported,
@@ -61,6 +61,10 @@ impl Workload for Watches {
 
     fn expects() -> Vec<&'static str> {
         vec!["ordered"]
+    }
+
+    fn durability(_: &str) -> Option<Durability<Log>> {
+        Some(Durability::of_logs())
     }
 
     fn is_read(call: &LogCall) -> bool {

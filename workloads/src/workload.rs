@@ -3,7 +3,10 @@
 
 use std::{fmt, path::Path, sync::Arc, time::Duration};
 
-use checkers::{AtWork, Checker, convergence::Holds, linear::Judge, online::Watch, sieve::Sieve};
+use checkers::{
+    AtWork, Checker, convergence::Holds, durability::Durability, linear::Judge, online::Watch,
+    sieve::Sieve,
+};
 use generator::{Boxed, Seed};
 use history::{
     Codec, History, Operation,
@@ -92,6 +95,18 @@ pub trait Workload: Send + Sync + 'static {
     /// Returns the checkers for one of the properties in [`expects`](Self::expects). If the workload has a
     /// [`JUDGE`](Self::JUDGE), [`LINEARIZABLE`] is never passed to this function.
     fn checkers(history: &History<Self::Op>, assumed: &Assumed, expect: &str) -> Checks<Self::Op>;
+
+    /// Returns the check that the final reads of a run show every acknowledged write, or `None` if the checkers for this property
+    /// demand that themselves.
+    fn durability(_expect: &str) -> Option<Durability<Self::Op>> {
+        None
+    }
+
+    /// Returns checkers for what the definition of a property allows, but no system means to do. They judge runs, and no histories of
+    /// other tools.
+    fn checkers_of_runs(_expect: &str) -> Vec<Box<dyn Checker<Self::Op>>> {
+        Vec::new()
+    }
 
     /// Returns the sieve with which a long run is checked for this property, in little memory. Without one, all calls of a run must
     /// fit into memory.

@@ -52,11 +52,12 @@ impl Workload for WriteSkew {
             next += 1;
             Some(insert(next - 1))
         });
-        // At the end, use two new groups per client, and insert a single row into each group.
+        // At the end, use two new groups per client, and insert a single row into each group. Nobody waits for such an
+        // insert, since it is refused for good if an earlier attempt took effect.
         let clients = conditions.clients as i64;
         Some(Load {
             calls: calls.boxed(),
-            last: last::each_once::<Guarded>(move || (1..=2 * clients).map(|n| insert(-2 * n)).collect()),
+            last: last::each_once::<Guarded>(std::time::Duration::ZERO, move || (1..=2 * clients).map(|n| insert(-2 * n)).collect()),
             watch: None,
         })
     }

@@ -286,6 +286,16 @@ pub(super) const DOUBTS: &[Doubt] = &[
         remedy: "raise run.settle, the time for recovery, or lower --rate, so that replicas have less to catch up with",
     },
     Doubt {
+        code: "durability/unsettled",
+        words: "the final reads lack an acknowledged write, but the nodes were still changing their answers, or stopped answering",
+        remedy: "raise run.settle, the time for recovery, or lower --rate, so that replicas have less to catch up with",
+    },
+    Doubt {
+        code: "durability/not-read",
+        words: "something that was written could not be read after all faults were healed",
+        remedy: "look at the errors of the final reads, or raise run.settle, the time for recovery",
+    },
+    Doubt {
         code: "convergence/unfinished",
         words: "the newest reads lack acknowledged data, but the run did not finish its final reads, so the data may only be late",
         remedy: "remove what ended the run early, and run it again",

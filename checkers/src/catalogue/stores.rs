@@ -1,7 +1,35 @@
-//! The anomalies of predicates, of stores with revisions, and of consumers, as rows of the catalogue.
+//! The anomalies of predicates, of stores with revisions, of consumers and of durability, as rows of the catalogue.
 
 use super::Row;
 use crate::txn::{CycleKind, Shown, Tier};
+
+pub(super) fn durability() -> Vec<Row> {
+    let row = |code, name, words, example, causes| Row {
+        code,
+        name,
+        words,
+        example,
+        excluded_by: vec!["durable"],
+        causes,
+        source: "Härder & Reuter 1983",
+    };
+    vec![
+        row(
+            "lost-write",
+            "a write that is gone for good",
+            "the final reads lack an acknowledged write on every node, for the whole recovery time",
+            "append x 1 · heal · r x → [], again and again",
+            "an acknowledgement before the sync; a failover to a replica that lags; a recovery that skips a part of the log",
+        ),
+        row(
+            "wrong-balance",
+            "a balance that the transfers do not leave",
+            "the total is right in the end, but an account lacks an acknowledged transfer, or has one too many",
+            "read → 100, 100 · transfer 5 · heal · read → 100, 100",
+            "a return to an earlier state; a transaction that is retried after it has committed",
+        ),
+    ]
+}
 
 pub(super) fn predicates() -> Vec<Row> {
     const STALE: &str = "reads from a replica or a snapshot that lags";
@@ -25,6 +53,15 @@ pub(super) fn predicates() -> Vec<Row> {
             "T1: insert row 1 with 5 · T2: values from 6 → row 1",
             "an index that disagrees with its table",
         ),
+        Row {
+            code: "missed-row",
+            name: "a row that a read passed over",
+            words: "a read lacked a row that matched and that nobody changed, although it saw the transaction that inserted the row",
+            example: "T1: insert rows 1 and 2, ends · T2: rows 0 to 9 → row 1",
+            excluded_by: vec!["complete scans"],
+            causes: "a scan that ends at a deleted row; an index that lacks an entry",
+            source: "docs/guides/applications.md",
+        },
         cycle(
             CycleKind::GSingle,
             Tier::Plain,

@@ -108,6 +108,11 @@ impl<'a, O: Codec> Scene<'a, O> {
             })
     }
 
+    /// Returns whether the caveat names this kind of finding, and explains it. A caveat that names no findings allows none.
+    pub fn allows(&self, caveat: &Caveat, finding: &Finding) -> bool {
+        listed(&caveat.explains, &finding.code) && self.explains(caveat, finding)
+    }
+
     /// Returns the calls with these invocations.
     fn calls(&self, invoked: impl Iterator<Item = Index>) -> Vec<&'a Span<O>> {
         let spans = self.history.spans();

@@ -110,7 +110,7 @@ pub(super) fn judge<O: Codec>(
         return Ok(());
     };
     let (mut keys, mut everywhere) = (0, 0);
-    for nodes in answers(history, start, holds) {
+    for nodes in answers(history, start.., holds) {
         let here = nodes
             .values()
             .map(|answer| answer.contents.len() as u64)

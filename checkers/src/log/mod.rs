@@ -47,7 +47,7 @@
 mod circles;
 mod consumers;
 mod lag;
-mod notices;
+pub(crate) mod notices;
 mod orders;
 mod producers;
 #[cfg(test)]

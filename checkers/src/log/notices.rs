@@ -14,7 +14,7 @@ pub(super) const COMPACTED: &str = "compacted ";
 
 /// A notice of a watch.
 #[derive(Clone, Copy)]
-pub(super) enum Notice<'a> {
+pub(crate) enum Notice<'a> {
     /// All messages up to this offset have been delivered.
     Progress(i64),
     /// The messages up to this offset can no longer be delivered from the log with this name.
@@ -23,7 +23,7 @@ pub(super) enum Notice<'a> {
 
 impl<'a> Notice<'a> {
     /// Returns the notice in an entry of a poll, or `None` if the entry holds the messages of a log.
-    pub(super) fn of((name, records): &'a (Key, Vec<Record>)) -> Option<Self> {
+    pub(crate) fn of((name, records): &'a (Key, Vec<Record>)) -> Option<Self> {
         let (
             Key::Text(name),
             [

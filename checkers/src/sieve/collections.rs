@@ -141,8 +141,10 @@ enum State {
 struct Residue {
     state: State,
     is_picked: bool,
-    /// Whether the last read of a set lacked an element that was known, and no later read has shown it.
+    /// Whether the last read of a set lacked an element that was known, and no later read has shown it. Of a list: whether
+    /// all reads have failed since the key was let go.
     is_behind: bool,
+    was_read_late: bool,
     /// Whether a write took effect after the key was let go. A read at the same time need not show it.
     was_written_late: bool,
     /// The value of `Collections::clock` at the last call on the key.
@@ -319,6 +321,7 @@ impl<O: Collection> Collections<O> {
             let ordered = if O::ORDERED { read } else { &[] };
             self.keys[key] = Residue {
                 is_behind: false,
+                was_read_late: true,
                 length: ordered.len() as u32,
                 order: order(ordered),
                 ..due
@@ -424,7 +427,10 @@ impl<O: Collection> Mesh<O> for Collections<O> {
                 (State::InUse, _) => self.keys[key].used = self.clock,
                 (_, Step::Add(element)) => self.added_late(key, element, &call, bench),
                 (_, Step::Read(Some(read))) => self.read_late(key, read, &call, bench),
-                (_, Step::Read(None)) => {}
+                (_, Step::Read(None)) => {
+                    let residue = &mut self.keys[key];
+                    residue.is_behind |= O::ORDERED && !residue.was_read_late;
+                }
             }
         });
         if let Some(call) = self.in_use(&call).or(|| call) {

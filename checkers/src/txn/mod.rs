@@ -67,7 +67,7 @@ pub use deletes::WithDeletes;
 pub use graph::{Edges, Graph, Label};
 pub use isolation::{Found, Isolation, Judgement};
 pub use level::Level;
-pub use predicates::Phantoms;
 pub(crate) use predicates::Shown;
+pub use predicates::{Phantoms, scans::Scans};
 pub use project::project;
 pub use scc::components;

@@ -56,12 +56,18 @@ const AFTER_A_CRASH: f64 = 2000.0;
 /// The shortest time for which a replica may lag at the end of a run, whatever the recovery time is.
 const LAG: Duration = Duration::from_secs(2);
 
+/// The time beyond the recovery time for which the final reads may go on without progress, to show that nothing more comes.
+const GRACE: Duration = Duration::from_secs(10);
+
 /// The rules by which a run makes its final reads. They are saved in the run's directory, because the checkers need them. The runs of
 /// older versions lack the file: they neither asked every node nor waited for replicas, and are not judged as if they had.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct FinalReads {
     /// The time for which the reads are repeated if the nodes disagree.
     patience: Nanos,
+    /// Whether they are also repeated if they lack a write. Up to version 0.2.1, they were not.
+    #[serde(default)]
+    pub(crate) awaits_writes: bool,
 }
 
 impl FinalReads {
@@ -100,7 +106,7 @@ pub trait AnyClients: Send {
         within: Duration,
     ) -> BoxFuture<'a, Result<Vec<Tally>, RunError>>;
     /// Makes the last calls of a run, which read the final state of the system. They are given up if they make no
-    /// progress for `patience`. Asking the other nodes, and waiting for them to agree, has a time limit of its own.
+    /// progress for `patience`, and for the recovery time. Asking the other nodes, and waiting for them to agree, has a time limit of its own.
     fn look<'a>(
         &'a mut self,
         stop: &'a StopToken,
@@ -309,10 +315,13 @@ impl<W: Workload> Driven for Of<W> {
         let patience = setup.settle.max(LAG);
         let rules = FinalReads {
             patience: Nanos(patience.as_nanos() as u64),
+            awaits_writes: true,
         };
         setup.dir.write_json(FinalReads::FILE, &rules)?;
-        let everywhere =
-            W::HOLDS.map(|holds| Everywhere::new(setup.nodes.len(), patience, W::is_read, holds));
+        let everywhere = W::HOLDS.map(|holds| {
+            Everywhere::new(setup.nodes.len(), patience, W::is_read, holds)
+                .awaiting(W::durability(setup.expect))
+        });
         let names = setup.nodes.iter().map(|node| node.name.clone()).collect();
         driver(
             factory.clients.clone(),
@@ -358,6 +367,7 @@ fn driver<O: Codec>(
         seed,
         rate,
         time,
+        settle,
         nodes,
         limits,
         clock,
@@ -437,6 +447,7 @@ fn driver<O: Codec>(
         last: Some(load.last),
         everywhere,
         waits_at_the_end,
+        settle,
         counters: counters.clone(),
         ui: Arc::clone(ui),
     }))
@@ -453,6 +464,7 @@ struct Typed<O: Codec> {
     last: Option<Boxed<O>>,
     everywhere: Option<Everywhere<O>>,
     waits_at_the_end: Duration,
+    settle: Duration,
     counters: Counters,
     ui: Arc<dyn Listener>,
 }
@@ -498,7 +510,7 @@ impl<O: Codec> AnyClients for Typed<O> {
         let ui = Arc::clone(&self.ui);
         let last = Box::new(Headway::new(
             self.last.take().unwrap_or_else(nothing),
-            patience + self.waits_at_the_end,
+            patience.max(self.settle + GRACE) + self.waits_at_the_end,
             // A transaction leaves several keys behind.
             16 * self.counters.snapshot().outcomes.total() + 1000,
             Box::new(move |done, left| ui.steps(done, left)),

@@ -6,7 +6,8 @@ use std::time::Instant;
 use checkers::{
     Budget, Check, Checker, Coverage, OF_EVERY_RUN, Stats, Verdict,
     cap::{Cap, Use},
-    convergence::{Convergence, Holds, without_final_reads},
+    convergence::Holds,
+    durability::Durability,
     health::Intact,
 };
 use history::{Codec, History, Operation, fault::FaultSpan};
@@ -15,6 +16,7 @@ use reports::{FindingView, MAX_MESSAGES, NodeLog, Passage, Report, RunMeta, Summ
 use crate::{
     Ask,
     clients::FinalReads,
+    end::End,
     health,
     health::Health,
     long,
@@ -46,6 +48,8 @@ pub struct Circumstances {
     pub focus: Option<u64>,
 }
 
+type Checkers<O> = Vec<Box<dyn Checker<O>>>;
+
 /// Facts about the calls of a workload, for the checkers that apply to every run.
 pub struct Looks<O: Operation> {
     /// Returns true if a call is a read. It is a plain function, because it runs for millions of calls.
@@ -60,6 +64,10 @@ pub struct Looks<O: Operation> {
     pub back: bool,
     /// Returns the state that a read has shown; `None` if the answers of the nodes are not compared.
     pub holds: Option<Holds<O>>,
+    /// Returns the check that the final reads show every write, for an expected level.
+    pub durability: fn(&str) -> Option<Durability<O>>,
+    /// Returns the checkers that judge only runs, for an expected level.
+    pub of_runs: fn(&str) -> Checkers<O>,
     /// Returns the codes of the findings that need final reads, for an expected level.
     pub needs_final_reads: fn(&str) -> &'static [&'static str],
     /// The rules of the final reads; `None` if the history does not come from a run that asks every node.
@@ -179,6 +187,11 @@ pub fn judge<O: Codec>(
         }
     };
     soften(&mut of_nodes);
+    let (all_faults, version) = (faults.clone(), meta.target_version.clone());
+    let mut scene = checkers::caveat::Scene::new(history, &all_faults, changes);
+    scene.version = version.as_deref();
+    scene.final_reads = meta.phases.final_reads.map(|window| window.from);
+    (scene.holds, scene.checkers, scene.budget) = (looks.holds, checkers, budget);
     let (checks, cap, summary) = match judged {
         Some(checks) => {
             let cap = cap.map(|cap| told(cap, &checks));
@@ -220,7 +233,16 @@ pub fn judge<O: Codec>(
                 checks.clone_from(&long.checks);
                 long::recount(&mut coverage.verdict, &mut stats.verdict, &summary);
             }
-            judge_the_end(history, looks, (&meta, may_differ), budget, &mut checks);
+            let end = End {
+                history,
+                looks,
+                meta: &meta,
+                may_differ: &may_differ,
+                scene: &scene,
+                caveats: health.caveats(),
+                recorded: long.and_then(|long| long.durability.as_ref()),
+            };
+            end.judge(&mut checks);
             for check in &mut checks {
                 add_messages(&mut check.verdict, &messages, &faults);
             }
@@ -263,11 +285,6 @@ pub fn judge<O: Codec>(
     let card = cap.map(|cap| cap.card(complete));
     let measures = super::measures::of(history, summary.stats().counts.total(), &meta, &messages);
     let complete_until = long.map(|_| its_faults.iter().filter_map(|fault| fault.healed).max());
-    let (all_faults, version) = (faults.clone(), meta.target_version.clone());
-    let mut scene = checkers::caveat::Scene::new(history, &all_faults, changes);
-    scene.version = version.as_deref();
-    scene.final_reads = meta.phases.final_reads.map(|window| window.from);
-    (scene.holds, scene.checkers, scene.budget) = (looks.holds, checkers, budget);
     // `with_calls` copies all calls into the report. Only the HTML page needs them, and an imported history gets no HTML page.
     let report = match meta.imported {
         true => Report::summarized(meta, history, checks, faults, summary),
@@ -297,41 +314,6 @@ fn scripted(config: &str) -> Vec<String> {
     let lines: Vec<nemesis::Line> = script.unwrap_or_default();
     let faults = lines.iter().filter_map(|line| line.inject.as_ref());
     faults.map(|fault| fault.kind().to_string()).collect()
-}
-
-/// Compares the final reads of the nodes, and adds that check to the workload's `checks` unless it passes. If the run did not finish its
-/// final reads, withdraws the findings that need them instead. The nodes `may_differ` are not compared.
-fn judge_the_end<O: Codec>(
-    history: &History<O>,
-    looks: Looks<O>,
-    (meta, may_differ): (&RunMeta, Vec<String>),
-    budget: Budget,
-    checks: &mut Vec<Check>,
-) {
-    let rules = looks.final_reads.filter(|_| !meta.imported);
-    if rules.is_none() && !(meta.imported && meta.interrupted) {
-        return;
-    }
-    let window = meta.phases.final_reads.filter(|_| !meta.interrupted);
-    let (Some(rules), Some(window)) = (rules, window) else {
-        let unproven = (looks.needs_final_reads)(&meta.expectation);
-        for check in checks {
-            without_final_reads(&mut check.verdict, unproven);
-        }
-        return;
-    };
-    let Some(holds) = looks.holds else {
-        return;
-    };
-    let known = checks.iter().flat_map(|check| match &check.verdict {
-        Verdict::Fail(findings) => findings.clone(),
-        _ => Vec::new(),
-    });
-    let convergence = Convergence::new(holds, window.from, rules.patience())
-        .except(may_differ)
-        .besides(known);
-    let check = timed(&convergence, history, budget);
-    checks.extend((!matches!(check.verdict, Verdict::Pass(_))).then_some(check));
 }
 
 /// Selects the messages to draw in the report. If a finding says that a node lacked a value, only the messages with that value are

@@ -8,6 +8,7 @@
 pub mod calls;
 pub mod clients;
 pub mod crashes;
+mod end;
 pub mod exit;
 pub mod headroom;
 mod headway;

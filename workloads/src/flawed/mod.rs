@@ -4,17 +4,20 @@
 mod consumers;
 mod predicates;
 mod revisions;
+mod sabotage;
 
 use std::collections::BTreeSet;
 
 use checkers::{Budget, Verdict};
-use generator::{GeneratorExt as _, Rng, Scheduler, Seed, Step, Worker};
+use generator::{Boxed, GeneratorExt as _, Rng, Scheduler, Seed, Step, Worker};
 use history::{Event, History, Index, Moment, Nanos, Nodes, Operation, Outcome, Reason};
 use rand::RngExt as _;
 
 use crate::{CallOf, Conditions, Lacks, Workload, reading::Assumed};
 
 const CLIENTS: usize = 5;
+/// The nanoseconds between two steps.
+const TICK: u64 = 1_000_000;
 
 type Answer<W> = Outcome<<<W as Workload>::Op as Operation>::Return>;
 
@@ -31,7 +34,7 @@ struct Arrival<'a> {
 fn run<W: Workload>(
     seed: u64,
     calls: u64,
-    mut system: impl FnMut(&CallOf<W>, Arrival<'_>) -> Answer<W>,
+    system: impl FnMut(&CallOf<W>, Arrival<'_>) -> Answer<W>,
 ) -> History<W::Op> {
     let conditions = Conditions {
         seed: Seed(seed),
@@ -40,11 +43,23 @@ fn run<W: Workload>(
         settle: std::time::Duration::ZERO,
     };
     let load = W::load(&W::Settings::default(), &conditions).expect("the workload generates calls");
-    let (mut rng, mut now, mut events) = (Seed(seed).derive("system").rng(), Nanos(0), Vec::new());
-    for (generator, losses) in [
+    let phases = [
         (load.calls.limit(calls as _).boxed(), 0.01),
         (load.last, 0.0),
-    ] {
+    ];
+    History::new(Nodes::default(), drive::<W>(seed, phases, system).0).expect("a history")
+}
+
+/// Makes the calls of two phases, each with its share of lost answers. Returns the events, and the start of the second phase.
+fn drive<W: Workload>(
+    seed: u64,
+    phases: [(Boxed<W::Op>, f64); 2],
+    mut system: impl FnMut(&CallOf<W>, Arrival<'_>) -> Answer<W>,
+) -> (Vec<Event<W::Op>>, Nanos) {
+    let mut start = Nanos(0);
+    let (mut rng, mut now, mut events) = (Seed(seed).derive("system").rng(), Nanos(0), Vec::new());
+    for (generator, losses) in phases {
+        start = now;
         let mut scheduler = Scheduler::new(CLIENTS, generator);
         // The open calls, each with its outcome once the system has seen it.
         let mut open: Vec<(Worker, CallOf<W>, Option<Answer<W>>)> = Vec::new();
@@ -55,7 +70,7 @@ fn run<W: Workload>(
             .unwrap_or(0)
             .next_multiple_of(CLIENTS as u32);
         loop {
-            now.0 += 1_000_000;
+            now.0 += TICK;
             let mut event = match scheduler.poll(now) {
                 Step::Finished => break,
                 Step::Start(worker, process, call) => {
@@ -67,6 +82,10 @@ fn run<W: Workload>(
                         node: None,
                         moment: Moment::Invoke(call),
                     }
+                }
+                Step::WaitUntil(time) if open.is_empty() => {
+                    now.0 = now.0.max(time.0.saturating_sub(TICK));
+                    continue;
                 }
                 _ if open.is_empty() => continue,
                 _ => match open.swap_remove(rng.random_range(0..open.len())) {
@@ -109,7 +128,7 @@ fn run<W: Workload>(
             });
         }
     }
-    History::new(Nodes::default(), events).expect("a history")
+    (events, start)
 }
 
 fn verdict<W: Workload>(history: &History<W::Op>, expect: &str) -> Verdict {

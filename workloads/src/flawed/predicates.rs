@@ -8,7 +8,7 @@ use history::{
 use rand::RngExt as _;
 
 use super::{assert_alone, codes, verdict};
-use crate::Tables;
+use crate::{Tables, Workload as _};
 
 /// `serial` runs one transaction after the other. The other stores read a snapshot, and refuse a write to a row that has changed since.
 /// `row-locks` also refuses if a row that it returned has changed. `statements` reads a newer snapshot in each step, and refuses nothing.
@@ -108,4 +108,32 @@ fn the_witness_of_a_phantom_shows_it_alone() {
     for seed in 0..8 {
         assert_alone::<Tables>(&run(seed, 300, "row-locks"), "serializable");
     }
+}
+
+#[test]
+fn a_scan_that_ends_early_fails_a_run_and_one_of_an_old_state_does_not() {
+    let judge =
+        |history| Tables::checkers_of_runs("read-committed")[0].check(&history, Default::default());
+    for kind in ["statements", "snapshots"] {
+        assert!(
+            matches!(judge(run(0, 500, kind)), Verdict::Pass(it) if it.counts[0].1 > 20),
+            "{kind}"
+        );
+    }
+    let mut table = Table::default();
+    let short = super::run::<Tables>(0, 500, |call, _| {
+        Outcome::Ok(
+            call.iter()
+                .map(|step| {
+                    table
+                        .apply(*step)
+                        .into_iter()
+                        .take(if call.len() == 1 { 3 } else { usize::MAX })
+                        .collect()
+                })
+                .collect(),
+        )
+    });
+    assert_eq!(verdict::<Tables>(&short, "read-committed").word(), "pass");
+    assert!(matches!(judge(short), Verdict::Fail(it) if it[0].code == "missed-row"));
 }

@@ -19,17 +19,17 @@ const OPERATED: &str = "an operator compacts";
 const SECOND: u64 = 1_000_000_000;
 
 #[derive(Clone)]
-struct Store {
+pub(super) struct Store {
     flaw: &'static str,
     revision: i64,
     compacted: i64,
-    changes: Vec<MvccEntry>,
+    pub(super) changes: Vec<MvccEntry>,
     /// The time at which each lease ends.
     leases: BTreeMap<i64, Nanos>,
 }
 
 impl Store {
-    fn new(flaw: &'static str) -> Self {
+    pub(super) fn new(flaw: &'static str) -> Self {
         Self {
             flaw,
             revision: 1,
@@ -39,7 +39,7 @@ impl Store {
         }
     }
 
-    fn state(&self, (from, to): (i64, i64), revision: i64) -> Vec<MvccEntry> {
+    pub(super) fn state(&self, (from, to): (i64, i64), revision: i64) -> Vec<MvccEntry> {
         let changes = self
             .changes
             .iter()
@@ -196,7 +196,7 @@ impl Store {
         })
     }
 
-    fn answer(&mut self, call: &MvccCall, arrival: Arrival<'_>) -> MvccReturn {
+    pub(super) fn answer(&mut self, call: &MvccCall, arrival: Arrival<'_>) -> MvccReturn {
         self.expire(arrival.now);
         let last = self.revision;
         match self.flaw {

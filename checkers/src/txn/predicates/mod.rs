@@ -25,6 +25,7 @@
 mod dependencies;
 #[cfg(test)]
 mod differential;
+pub(super) mod scans;
 mod tell;
 mod versions;
 mod view;

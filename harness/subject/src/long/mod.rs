@@ -16,6 +16,7 @@ use std::{
 
 use checkers::{
     Cause, Check, Checker, Verdict,
+    durability::Durability,
     sieve::{Pace, Sifting},
 };
 use history::{Codec, History, Key, Listener, Nodes, fault::FaultSpan, journal};
@@ -73,6 +74,8 @@ pub struct Long<O: Codec> {
     pub(super) keys: (usize, Vec<Key>),
     /// The number of calls that count as served.
     pub(super) served: u64,
+    /// What is owed to the final reads.
+    pub(super) durability: Option<Durability<O>>,
     /// What a reader must know about the limits of the check.
     pub(super) warning: Cause,
 }
@@ -176,6 +179,7 @@ fn survey<O: Codec>(
         opening: found.opening,
         keys: found.keys,
         served: found.served,
+        durability: found.durability,
     };
     Ok(Some((
         Read {

@@ -5,9 +5,12 @@ use std::{
     time::Duration,
 };
 
-use checkers::{Available, Verdict, convergence::Sample, health::Intact, sieve::Sifting};
+use checkers::{
+    Available, Verdict, convergence::Sample, durability::Durability, health::Intact, sieve::Sifting,
+};
 use history::{
-    Codec, History, Index, Key, Listener, Nanos, NodeId, Nodes, Outcome, Span, fault::FaultSpan,
+    Codec, History, Index, Key, Listener, Nanos, NodeId, Nodes, Outcome, Process, Span,
+    fault::FaultSpan,
 };
 use reports::{Overview, Summary, across::Brief};
 
@@ -36,6 +39,7 @@ pub(super) struct Survey<'a, O: Codec> {
     /// The calls in the proofs of an earlier check.
     witnesses: BTreeSet<Index>,
     overview: Overview,
+    durability: Option<Durability<O>>,
     picked: Vec<Span<O>>,
     kept: Vec<Span<O>>,
     opening: Vec<Span<O>>,
@@ -48,8 +52,8 @@ pub(super) struct Survey<'a, O: Codec> {
     has_changed: bool,
     /// For each key, whether a final read of it has succeeded.
     keys: HashMap<Key, bool>,
-    /// The last final read that succeeded on each node, and the last that did not.
-    last_reads: BTreeMap<(Option<NodeId>, bool), Span<O>>,
+    /// The last final read that succeeded in each process, and the last on each node that did not.
+    last_reads: BTreeMap<(Option<NodeId>, Option<Process>), Span<O>>,
     /// The number of final reads that have failed on each node.
     refused: BTreeMap<Option<NodeId>, u64>,
     /// The final reads on which the nodes are compared, and their positions by their descriptions.
@@ -67,6 +71,7 @@ pub(super) struct Found<O: Codec> {
     pub(super) opening: (History<O>, Vec<FaultSpan>),
     pub(super) keys: (usize, Vec<Key>),
     pub(super) served: u64,
+    pub(super) durability: Option<Durability<O>>,
 }
 
 impl<'a, O: Codec> Survey<'a, O> {
@@ -93,6 +98,7 @@ impl<'a, O: Codec> Survey<'a, O> {
                 .flat_map(|finding| finding.witness.iter().copied())
                 .collect(),
             overview: Overview::new(&circumstances.meta, nodes, &circumstances.faults),
+            durability: (looks.durability)(&circumstances.meta.expectation),
             picked: Vec::new(),
             kept: Vec::new(),
             opening: Vec::new(),
@@ -151,7 +157,8 @@ impl<'a, O: Codec> Survey<'a, O> {
         if !is_ok && *refused <= REFUSED {
             self.kept.push(call.clone());
         }
-        self.last_reads.insert((call.node, is_ok), call);
+        self.last_reads
+            .insert((call.node, is_ok.then_some(call.process)), call);
     }
 
     pub(super) fn finish(mut self, nodes: &Nodes) -> Found<O> {
@@ -196,6 +203,7 @@ impl<'a, O: Codec> Survey<'a, O> {
             opening: (history(self.opening), faults.cloned().collect()),
             keys: (all, missed),
             served: self.served,
+            durability: self.durability,
         }
     }
 }
@@ -209,6 +217,15 @@ impl<O: Codec> Listener<O> for Survey<'_, O> {
             .as_mut()
             .and_then(|sifting| sifting.pick(&call));
         let is_needed = self.overview.add(&call, is_read) | self.is_first(&call) | picked.is_some();
+        let final_reads = self.circumstances.meta.phases.final_reads;
+        if let (Some(durability), Some(reads)) = (&mut self.durability, final_reads)
+            && let Some(call) = durability
+                .needs_all_calls()
+                .then_some(&call)
+                .or(picked.as_ref())
+        {
+            durability.record(call, &(reads.from..=reads.until));
+        }
         self.picked.extend(picked);
         if is_needed || self.witnesses.contains(&call.invoked) || self.is_in_focus(&call) {
             self.kept.push(call.clone());
@@ -216,7 +233,6 @@ impl<O: Codec> Listener<O> for Survey<'_, O> {
         if self.opening.len() < OPENING && !self.circumstances.faults.is_empty() {
             self.opening.push(call.clone());
         }
-        let final_reads = self.circumstances.meta.phases.final_reads;
         let is_final = is_read && final_reads.is_some_and(|phase| call.start >= phase.from);
         if let Some(key) = O::key(&call.call) {
             *self.keys.entry(key.clone()).or_default() |=
