@@ -297,7 +297,11 @@ impl Planned {
             draw: draw.to_string(),
             repeat,
             seed: format!("{:#x}", draw.seed(campaign, &case.name(), repeat).0),
-            expected: (run.time.0 + run.op_timeout.0).as_secs_f64(),
+            expected: case
+                .config
+                .duration()
+                .saturating_add(run.op_timeout.0)
+                .as_secs_f64(),
             size: Size::of(&case.config, case.config.expect.of(case.config.workload)),
             state: State::Planned,
             owner: None,

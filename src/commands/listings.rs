@@ -275,7 +275,7 @@ pub(crate) fn cases(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failur
             case.name(),
             case.workload,
             target(case),
-            case.config.run.time.0,
+            case.config.duration(),
         );
         terminal.print(&format!("{}\n", reports::escape::inert(&line, 300)));
     }
@@ -290,7 +290,7 @@ fn case_as_json(case: &Case) -> Value {
         "name": case.name(), "case": case.case, "faults": case.faults, "workload": case.workload,
         "target": case.config.target.adapter, "kinds": case.kinds,
         "seeds": case.draws.iter().map(ToString::to_string).collect::<Vec<_>>(),
-        "seconds": case.config.run.time.0.as_secs_f64(),
+        "seconds": case.config.duration().as_secs_f64(),
     })
 }
 

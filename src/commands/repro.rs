@@ -36,12 +36,7 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
         args.tries,
         config.target.adapter,
         config.faults.name(),
-        match config
-            .schedule
-            .crashes
-            .as_ref()
-            .and_then(|it| it.state.as_ref())
-        {
+        match config.schedule.crashes().and_then(|it| it.state.as_ref()) {
             Some(_) => "on the directories of its crash".to_owned(),
             None if replay.story().is_some() => format!("{} each", replay.length()?),
             None => format!("{} each", config.run.time),

@@ -38,6 +38,8 @@ use serde::{Deserialize, Serialize};
 use serde_yaml::Mapping;
 use subject::exit::Failure;
 
+#[cfg(feature = "agent")]
+pub(crate) use self::schedule::Crashes;
 pub(crate) use self::{
     at::At,
     cases::{CaseConfig, Seeds},
@@ -46,7 +48,7 @@ pub(crate) use self::{
     layers::{DEFAULTS, Layers, Origin},
     overlays::RecordedLayers,
     paths::read_adapter,
-    schedule::{CRASHES, Crashes, STORY, SWEEP, Schedule, Sweep},
+    schedule::{CRASHES, STORY, SWEEP, Schedule, Sweep},
     sources::{EntryOf, Sources},
     suited::FOR_CRASHES,
     supervised::SupervisedConfig,
@@ -387,11 +389,7 @@ impl Config {
         if forbidden.is_some() && layers.origin("faults") == Origin::Defaults {
             config.faults = Faults::default();
         }
-        // A script adds the faults that it names.
-        config.schedule.live.settle(&mut config.faults);
-        if let Some(story) = &config.schedule.story {
-            story.settle(&mut config.faults);
-        }
+        config.schedule.settle(&mut config.faults);
         match forbidden.filter(|_| !config.faults.0.is_empty()) {
             Some(why) => {
                 let key = match layers.origin("faults") {
@@ -490,21 +488,7 @@ impl Config {
                 return bad(path, "must be at least 1".to_owned());
             }
         }
-        if let Some((path, why)) = self.misfit() {
-            return bad(path, why);
-        }
-        if self.schedule.crashes.is_some() || self.schedule.story.is_some() {
-            return Ok(());
-        }
-        for track in &self.faults.0 {
-            if let Err(e) = track.timing(self.run.time.0) {
-                return bad("faults", e.to_string());
-            }
-        }
-        if let Err(e) = self.schedule.check(&self.faults, self.run.time.0) {
-            return bad("schedule", e.to_string());
-        }
-        Ok(())
+        self.misfit().map_or(Ok(()), |(path, why)| bad(path, why))
     }
 }
 

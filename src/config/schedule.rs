@@ -1,9 +1,9 @@
 //! The value of `schedule:`. It is a schedule of faults under load, or `crashes`, `story` or `sweep`.
 
-use std::{collections::BTreeMap, ops::Deref, path::PathBuf, time::Duration};
+use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
 use nemesis::{
-    Filesystem, Kind, ScheduleSpec, Time,
+    Arrangement, Faults, Filesystem, Kind, Line, ScheduleSpec, Search, Time,
     story::{KINDS, Story, Walk},
 };
 use serde::{
@@ -28,21 +28,25 @@ const WORDS: &[&str] = &[
     CRASHES,
     STORY,
 ];
+const KEYS: &[&str] = &[
+    "mode", "mix", "every", "for", "sequence", "repeat", "script", "search", "quiet", CRASHES,
+    STORY, SWEEP,
+];
 
 /// The values that a sweep gives each of the clients' options.
 pub(crate) type Sweep = BTreeMap<String, Vec<serde_yaml::Value>>;
 
 /// A schedule.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct Schedule {
-    /// The order and times of live faults.
-    pub(crate) live: ScheduleSpec,
-    /// If set, no fault is injected live. A short run is recorded, and the servers start on what a crash could have left of it.
-    pub(crate) crashes: Option<Crashes>,
-    /// If set, there is no steady load. Calls and faults come one after the other.
-    pub(crate) story: Option<Story>,
-    /// If set, there are no faults, and the workload runs once for each combination of these values.
-    pub(crate) sweep: Option<Sweep>,
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Schedule {
+    /// Faults come while the clients work, by a plan or by a search.
+    Live(ScheduleSpec),
+    /// There is no steady load. Calls and faults come one after the other.
+    Story(Story),
+    /// No fault is injected live. A short run is recorded, and the servers start on what a crash could have left of it.
+    Crashes(Crashes),
+    /// There are no faults, and the workload runs once for each combination of these values.
+    Sweep(Sweep),
 }
 
 /// The options of `schedule: crashes`.
@@ -70,106 +74,155 @@ impl Default for Crashes {
     }
 }
 
-impl Deref for Schedule {
-    type Target = ScheduleSpec;
-
-    fn deref(&self) -> &ScheduleSpec {
-        &self.live
+impl Default for Schedule {
+    fn default() -> Self {
+        Self::Live(ScheduleSpec::default())
     }
 }
 
 impl Schedule {
-    fn live(live: ScheduleSpec) -> Self {
-        Self {
-            live,
-            ..Self::default()
+    /// Returns the order and times of the faults, if they come under load.
+    pub(crate) fn live(&self) -> Option<&ScheduleSpec> {
+        match self {
+            Self::Live(spec) => Some(spec),
+            _ => None,
+        }
+    }
+
+    /// Returns the lines of a script.
+    pub(crate) fn script(&self) -> Option<&[Line]> {
+        match &self.live()?.arrangement {
+            Arrangement::Script(lines) => Some(lines),
+            _ => None,
+        }
+    }
+
+    /// Returns the options of a search.
+    pub(crate) fn search(&self) -> Option<&Search> {
+        match &self.live()?.arrangement {
+            Arrangement::Search(options) => Some(options),
+            _ => None,
+        }
+    }
+
+    /// Returns the options of crash states.
+    pub(crate) fn crashes(&self) -> Option<&Crashes> {
+        match self {
+            Self::Crashes(options) => Some(options),
+            _ => None,
+        }
+    }
+
+    /// Returns whether the faults go on after a crash, whatever else is asked for.
+    pub(crate) fn goes_on(&self) -> bool {
+        self.search().is_some_and(|search| search.goes_on)
+    }
+
+    /// Returns whether a crash ends the faults.
+    pub(crate) fn ends_at_a_crash(&self, fail_fast: bool) -> bool {
+        !self.goes_on() && (fail_fast || self.search().is_some() || matches!(self, Self::Story(_)))
+    }
+
+    /// Adds the faults that a script or a story names.
+    pub(super) fn settle(&mut self, faults: &mut Faults) {
+        match self {
+            Self::Live(spec) => spec.settle(faults),
+            Self::Story(story) => story.settle(faults),
+            Self::Crashes(_) | Self::Sweep(_) => {}
         }
     }
 }
 
 impl Config {
+    /// Returns how long the clients are meant to work in all.
+    pub(crate) fn duration(&self) -> Duration {
+        let turns = |time: Duration, values: &Vec<_>| time.saturating_mul(values.len() as u32);
+        match &self.schedule {
+            Schedule::Sweep(sweep) => sweep.values().fold(self.run.time.0, turns),
+            Schedule::Live(_) | Schedule::Story(_) | Schedule::Crashes(_) => self.run.time.0,
+        }
+    }
+
     /// Returns the key of a value that does not fit the schedule, and the reason.
     pub(super) fn misfit(&self) -> Option<(&'static str, String)> {
-        let Schedule {
-            crashes,
-            story,
-            sweep,
-            ..
-        } = &self.schedule;
-        let kinds = self.faults.kinds();
+        let (kinds, time, workload) = (self.faults.kinds(), self.run.time.0, self.workload.0);
         let has_only = |allowed: &[Kind]| kinds.iter().all(|kind| allowed.contains(kind));
         let lab = self
             .cluster
             .lab
             .as_ref()
             .filter(|_| self.cluster.supervised.is_none());
-        let (path, why) = if crashes.is_some() {
-            if kinds.is_empty() || !has_only(&[Kind::Kill, Kind::LoseUnsynced]) {
-                ("faults", "the schedule `crashes` takes kill, lose-unsynced or both, and does all chores by itself".to_owned())
-            } else if !matches!(lab, Some(LabChoice::Nodes(_))) {
-                (
+        let bad = |key, why: &str| Some((key, why.to_owned()));
+        match &self.schedule {
+            Schedule::Live(spec) => match self.faults.0.iter().find_map(|it| it.timing(time).err())
+            {
+                Some(e) => bad("faults", &e.to_string()),
+                None => bad(
                     "schedule",
-                    "`crashes` needs a lab of its own, whose nodes share one clock; add --lab 1"
-                        .to_owned(),
-                )
-            } else if self.run.filesystem != Filesystem::Simulated {
-                (
-                    "run.filesystem",
-                    "the schedule `crashes` builds its states with the simulated disk".to_owned(),
-                )
-            } else {
-                return None;
-            }
-        } else if story.is_some() {
-            let workload = subject::named(self.workload.0).ok()?.workload?;
-            if !has_only(&KINDS) {
-                (
+                    &spec.check(&self.faults, time).err()?.to_string(),
+                ),
+            },
+            Schedule::Crashes(_)
+                if kinds.is_empty() || !has_only(&[Kind::Kill, Kind::LoseUnsynced]) =>
+            {
+                bad(
                     "faults",
-                    format!("a story takes only {}", KINDS.map(Kind::word).join(", ")),
+                    "the schedule `crashes` takes kill, lose-unsynced or both, and does all chores by itself",
                 )
-            } else if !workload.driven.can_be_read() {
-                (
+            }
+            Schedule::Crashes(_) if !matches!(lab, Some(LabChoice::Nodes(_))) => bad(
+                "schedule",
+                "`crashes` needs a lab of its own, whose nodes share one clock; add --lab 1",
+            ),
+            Schedule::Crashes(_) if self.run.filesystem != Filesystem::Simulated => bad(
+                "run.filesystem",
+                "the schedule `crashes` builds its states with the simulated disk",
+            ),
+            Schedule::Story(_) if !has_only(&KINDS) => bad(
+                "faults",
+                &format!("a story takes only {}", KINDS.map(Kind::word).join(", ")),
+            ),
+            Schedule::Story(_)
+                if !subject::named(workload)
+                    .ok()?
+                    .workload?
+                    .driven
+                    .can_be_read() =>
+            {
+                bad(
                     "workload",
-                    format!(
-                        "a story reads all data after each step, which {} cannot; use register, set-full or list-append",
-                        self.workload.0
+                    &format!(
+                        "a story reads all data after each step, which {workload} cannot; use register, set-full or list-append"
                     ),
                 )
-            } else {
-                return None;
             }
-        } else {
-            let own = registry::find(&self.target.adapter)?.client_options();
-            let is_wrong = |(name, values): &(&String, &Vec<_>)| {
-                !own.contains(&name.as_str()) || values.is_empty()
-            };
-            let sweep = sweep.as_ref()?;
-            if own.is_empty() {
-                (
-                    "schedule",
-                    "this target has no options of clients that a sweep could vary".to_owned(),
-                )
-            } else if let Some((name, _)) = sweep.iter().find(is_wrong) {
-                (
-                    "schedule",
-                    format!(
-                        "sweep: `{name}` must be one of {}, with a list of values",
-                        own.join(", ")
-                    ),
-                )
-            } else if lab != Some(&LabChoice::Nodes(1)) || self.cluster.compose.is_some() {
-                (
-                    "schedule",
-                    "a sweep drops the tables of one server that schism starts; add --lab 1, without a Compose file"
-                        .to_owned(),
-                )
-            } else if !kinds.is_empty() {
-                ("faults", "a sweep has no faults".to_owned())
-            } else {
-                return None;
+            Schedule::Crashes(_) | Schedule::Story(_) => None,
+            Schedule::Sweep(sweep) => {
+                let own = registry::find(&self.target.adapter)?.client_options();
+                let is_wrong = |(name, values): &(&String, &Vec<_>)| {
+                    !own.contains(&name.as_str()) || values.is_empty()
+                };
+                if own.is_empty() {
+                    bad(
+                        "schedule",
+                        "this target has no options of clients that a sweep could vary",
+                    )
+                } else if let Some((name, _)) = sweep.iter().find(is_wrong) {
+                    let own = own.join(", ");
+                    bad(
+                        "schedule",
+                        &format!("sweep: `{name}` must be one of {own}, with a list of values"),
+                    )
+                } else if lab != Some(&LabChoice::Nodes(1)) || self.cluster.compose.is_some() {
+                    bad(
+                        "schedule",
+                        "a sweep drops the tables of one server that schism starts; add --lab 1, without a Compose file",
+                    )
+                } else {
+                    bad("faults", "a sweep has no faults").filter(|_| !kinds.is_empty())
+                }
             }
-        };
-        Some((path, why))
+        }
     }
 }
 
@@ -207,33 +260,31 @@ impl<'de> Deserialize<'de> for Schedule {
                 )
             }
             fn visit_str<E: de::Error>(self, word: &str) -> Result<Schedule, E> {
-                let mut schedule = Schedule::default();
                 match word {
-                    CRASHES => schedule.crashes = Some(Crashes::default()),
-                    STORY => schedule.story = Some(Story::Drawn(Walk::default())),
+                    CRASHES => Ok(Schedule::Crashes(Crashes::default())),
+                    STORY => Ok(Schedule::Story(Story::Drawn(Walk::default()))),
                     _ if WORDS.contains(&word) => {
-                        schedule.live = ScheduleSpec::deserialize(word.into_deserializer())?
+                        ScheduleSpec::deserialize(word.into_deserializer()).map(Schedule::Live)
                     }
-                    _ => return Err(E::unknown_variant(word, WORDS)),
+                    _ => Err(E::unknown_variant(word, WORDS)),
                 }
-                Ok(schedule)
             }
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Schedule, A::Error> {
-                let mut schedule = Schedule::default();
                 let Some(first) = map.next_key::<String>()? else {
-                    return Ok(schedule);
+                    return Ok(Schedule::default());
                 };
-                match first.as_str() {
+                let schedule = match first.as_str() {
                     CRASHES => {
-                        schedule.crashes = Some(map.next_value::<Option<_>>()?.unwrap_or_default())
+                        Schedule::Crashes(map.next_value::<Option<_>>()?.unwrap_or_default())
                     }
-                    STORY => schedule.story = Some(map.next_value()?),
-                    SWEEP => schedule.sweep = Some(map.next_value()?),
+                    STORY => Schedule::Story(map.next_value()?),
+                    SWEEP => Schedule::Sweep(map.next_value()?),
+                    key if !KEYS.contains(&key) => return Err(de::Error::unknown_field(key, KEYS)),
                     _ => {
                         let whole = MapAccessDeserializer::new(Begun(Some(first), map));
-                        return ScheduleSpec::deserialize(whole).map(Schedule::live);
+                        return ScheduleSpec::deserialize(whole).map(Schedule::Live);
                     }
-                }
+                };
                 match map.next_key::<String>()? {
                     Some(other) => Err(de::Error::custom(format!(
                         "{first} and {other} cannot be combined"
@@ -257,7 +308,7 @@ mod tests {
         assert_eq!(
             read("crashes: { rounds: 2 }")
                 .unwrap()
-                .crashes
+                .crashes()
                 .unwrap()
                 .rounds,
             2.try_into().ok()
@@ -265,9 +316,14 @@ mod tests {
         for text in ["mix", "{}", "{ mix: even, every: 5s }"] {
             assert_eq!(
                 read(text),
-                Ok(Schedule::live(serde_yaml::from_str(text).unwrap()))
+                Ok(Schedule::Live(serde_yaml::from_str(text).unwrap()))
             );
         }
+        let of_live = serde_yaml::from_str::<ScheduleSpec>("stroy: {}")
+            .unwrap_err()
+            .to_string();
+        let keys = of_live.replace("`quiet`", "`quiet`, `crashes`, `story`, `sweep`");
+        assert_eq!(read("stroy: {}"), Err(keys));
         for (text, said) in [
             ("crash", "`crashes`"),
             ("crashes: { labs: 0 }", "nonzero"),

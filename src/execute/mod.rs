@@ -18,16 +18,20 @@ mod drive;
 mod heal;
 mod judge;
 mod log_marks;
-mod nemesis;
 mod order;
 mod overload;
 mod patience;
+mod planned;
 pub(crate) mod provision;
+mod recover;
 pub(crate) mod refuse;
 pub(crate) mod releases;
 mod seal;
+mod search;
+mod sides;
 mod silence;
 mod spare;
+mod stage;
 mod start;
 mod story;
 pub(crate) mod survey;
@@ -62,7 +66,7 @@ use crate::{
     cluster::{access, namespaces},
     config,
     config::{
-        Config, SeedChoice,
+        Config, Schedule, SeedChoice,
         size::{Size, megabytes},
     },
     output::{terminal::Terminal, ui::Ui},
@@ -207,8 +211,8 @@ fn deploy(
 ) -> Result<Concluded, Failure> {
     // Set the seed before the nodes are created, because a simulated network already needs it.
     config.run.seed = SeedChoice::Fixed(seed);
-    let crashes = config.schedule.crashes.is_some();
-    if crashes || config.schedule.sweep.is_some() {
+    let crashes = config.schedule.crashes().is_some();
+    if crashes || matches!(config.schedule, Schedule::Sweep(_)) {
         // The data of one lab must work in another, also in a later run. Nobody but this run reaches its labs.
         control::pin_tokens(seed.derive("tokens").0.into());
     }

@@ -11,7 +11,10 @@ use subject::exit::Failure;
 
 use super::provision::{Provisioned, provision};
 use crate::{
-    config::Config, output::ui::Ui, process::current_exe::ourselves, registry::RegisteredTarget,
+    config::{Config, Schedule},
+    output::ui::Ui,
+    process::current_exe::ourselves,
+    registry::RegisteredTarget,
 };
 
 /// Refuses a target whose excuses name a kind of fault that does not exist. Such an excuse would silently never apply.
@@ -78,7 +81,8 @@ pub(super) fn impossible(
     system: &dyn System,
     ui: &Ui,
 ) -> Result<Capabilities, Failure> {
-    if config.schedule.watches_leader() && system.primaries().is_none() {
+    if config.schedule.live().is_some_and(|it| it.watches_leader()) && system.primaries().is_none()
+    {
         return Err(Failure::usage(format!(
             "the schedule waits for a change of leader, but schism cannot find the leader of {}; nothing was deployed",
             system.name()
@@ -103,9 +107,12 @@ pub(super) fn impossible(
     // With `--faults all`, twenty faults at the same time would only overwhelm the system. So they are injected one after the
     // other, unless the configuration says otherwise.
     let all = !tracks.is_empty() && tracks.iter().all(|track| track.optional);
-    if all && config.schedule.arrangement == Arrangement::Overlapping {
+    if let Schedule::Live(spec) = &mut config.schedule
+        && all
+        && spec.arrangement == Arrangement::Overlapping
+    {
         let every = config.run.time.0 / 15;
-        config.schedule.live.arrangement = Arrangement::Mix {
+        spec.arrangement = Arrangement::Mix {
             weights: BTreeMap::new(),
             every: Some(TimeRange::exactly(
                 every.clamp(Duration::from_secs(2), Duration::from_secs(20)),

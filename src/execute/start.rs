@@ -15,7 +15,7 @@ use super::drive::{self, Concluded, Ready};
 use crate::{
     args::Loudness,
     cluster::{deployed::Deployed, namespaces, ownership, supervisors},
-    config::NodeSource,
+    config::{NodeSource, Schedule},
     output::{complaints::Complaints, ui::Ui},
     process::{bug_report, current_exe::ourselves, signals::Signals},
     recorded::{logs, remains, server_settings},
@@ -33,7 +33,8 @@ const HEALING: Duration = Duration::from_secs(30);
 /// Starts the system, runs the workload, and always stops the system again.
 pub(super) fn serve(mut ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let (cluster, system) = (ready.cluster.clone(), Arc::clone(ready.service.system()));
-    let asked = (&ready.config.schedule.live, &ready.config.faults);
+    let spec = ready.config.schedule.live().cloned().unwrap_or_default();
+    let asked = (&spec, &ready.config.faults);
     let sight = Sight::find(
         asked,
         &cluster,
@@ -223,9 +224,9 @@ fn start(
     }
     ready.meta.target_version = system.version(cluster).ok();
     ready.dir.write_json(META, &ready.meta)?;
-    match &ready.config.schedule.sweep {
-        Some(sweep) => super::sweep::run(&ready, sweep, ui),
-        None => drive::run(ready, sight, ui),
+    match &ready.config.schedule {
+        Schedule::Sweep(sweep) => super::sweep::run(&ready, sweep, ui),
+        _ => drive::run(ready, sight, ui),
     }
 }
 

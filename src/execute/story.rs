@@ -4,11 +4,10 @@
 use std::time::Duration;
 
 use nemesis::{
-    Coverage, Faults, Injector, Life,
+    Coverage, Life,
     story::{Step, Story, Teller, Told, Verb},
 };
 use reports::Window;
-use runner::StopToken;
 use subject::{
     clients::AnyClients,
     exit::Failure,
@@ -17,156 +16,146 @@ use subject::{
 };
 use tokio::task::block_in_place;
 
-use super::{heal::seen, overload::Waits, patience::PATIENCE, watch::Watch};
+use super::{heal::seen, overload::Waits, patience::PATIENCE, stage::Stage, watch::Watch};
 
 /// How long the nodes are waited for while others are absent, if the system makes no promise for that case.
 const GLANCE: Duration = Duration::from_secs(2);
 
-/// A story that is ready to be told.
-pub(super) struct Narrator<'a> {
-    pub(super) story: &'a Story,
-    pub(super) faults: &'a Faults,
-    pub(super) seed: u64,
-    pub(super) injector: &'a Injector,
-    pub(super) watch: &'a Watch,
-    /// The time after which no step is drawn.
-    pub(super) time: Duration,
-    /// The time that the system may take to recover.
-    pub(super) settle: Duration,
-    /// The token that ends the story early.
-    pub(super) enough: &'a StopToken,
+/// Tells the story, and returns the time that it took.
+pub(super) async fn play(
+    stage: &Stage,
+    story: &Story,
+    clients: &mut dyn AnyClients,
+) -> Result<Window, Failure> {
+    let Watch { dir, clock, ui, .. } = &stage.watch;
+    let teller = Teller::new(&stage.injector, story, &stage.config.faults, stage.seed);
+    let (mut teller, from) = (teller.map_err(Failure::usage)?, clock.now());
+    let is_drawn = matches!(story, Story::Drawn(_));
+    let skipped = |step: &Step| {
+        ui.note(&format!(
+            "the step `{step}` makes no sense here, and is left out"
+        ))
+    };
+    let (mut steps, mut goes_on) = (0, settles(stage, story, &teller, clients, false).await?);
+    clients.expect_writes();
+    while goes_on
+        && !stage.enough.is_stopped()
+        && !(is_drawn && clock.now().since(from) >= stage.time())
+    {
+        let Some(step) = block_in_place(|| teller.step(&skipped)) else {
+            break;
+        };
+        let mut told = match block_in_place(|| teller.act(step)) {
+            Ok(Some(told)) => told,
+            Ok(None) => continue,
+            Err(why) => {
+                ui.warn(&format!("the story ends here, because {why}"));
+                break;
+            }
+        };
+        let present = teller.present();
+        match told.step.verb {
+            Verb::Calls(count) => {
+                let wish = (Wish::Calls(count), &present[..]);
+                told.calls = clients
+                    .step(&stage.enough, wish, stage.settle)
+                    .await?
+                    .writes;
+            }
+            Verb::Write => goes_on = writes(stage, &present, clients, &mut told).await?,
+            _ => {}
+        }
+        dir.append_json(Told::FILE, &told)?;
+        steps += 1;
+        let has_changed = told.step.node.is_some();
+        // A node that is cut off may serve old data. Usually, it does not answer.
+        if !has_changed || told.step.verb == Verb::Cut {
+            let wish = (Wish::Glance, &teller.cut_off()[..]);
+            clients.step(&stage.enough, wish, GLANCE).await?;
+        }
+        goes_on = goes_on && settles(stage, story, &teller, clients, has_changed).await?;
+    }
+    if is_drawn {
+        dir.write_json(Coverage::FILE, &teller.coverage())?;
+    }
+    ui.note(&format!("story: {steps} steps; {} lists them", Told::FILE));
+    let until = clock.now();
+    Ok(Window { from, until })
 }
 
-impl Narrator<'_> {
-    /// Tells the story, and returns the time that it took.
-    pub(super) async fn tell(&self, clients: &mut dyn AnyClients) -> Result<Window, Failure> {
-        let Watch { dir, clock, ui, .. } = self.watch;
-        let teller = Teller::new(self.injector, self.story, self.faults, self.seed);
-        let (mut teller, from) = (teller.map_err(Failure::usage)?, clock.now());
-        let is_drawn = matches!(self.story, Story::Drawn(_));
-        let skipped = |step: &Step| {
-            ui.note(&format!(
-                "the step `{step}` makes no sense here, and is left out"
-            ))
-        };
-        let (mut steps, mut goes_on) = (0, self.settles(&teller, clients, false).await?);
-        clients.expect_writes();
-        while goes_on
-            && !self.enough.is_stopped()
-            && !(is_drawn && clock.now().since(from) >= self.time)
-        {
-            let Some(step) = block_in_place(|| teller.step(&skipped)) else {
-                break;
-            };
-            let mut told = match block_in_place(|| teller.act(step)) {
-                Ok(Some(told)) => told,
-                Ok(None) => continue,
-                Err(why) => {
-                    ui.warn(&format!("the story ends here, because {why}"));
-                    break;
-                }
-            };
-            let present = teller.present();
-            match told.step.verb {
-                Verb::Calls(count) => {
-                    let wish = (Wish::Calls(count), &present[..]);
-                    told.calls = clients.step(self.enough, wish, self.settle).await?.writes;
-                }
-                Verb::Write => goes_on = self.writes(&present, clients, &mut told).await?,
-                _ => {}
-            }
-            dir.append_json(Told::FILE, &told)?;
-            steps += 1;
-            let has_changed = told.step.node.is_some();
-            // A node that is cut off may serve old data. Usually, it does not answer.
-            if !has_changed || told.step.verb == Verb::Cut {
-                let wish = (Wish::Glance, &teller.cut_off()[..]);
-                clients.step(self.enough, wish, GLANCE).await?;
-            }
-            goes_on = goes_on && self.settles(&teller, clients, has_changed).await?;
-        }
-        if is_drawn {
-            dir.write_json(Coverage::FILE, &teller.coverage())?;
-        }
-        ui.note(&format!("story: {steps} steps; {} lists them", Told::FILE));
-        let until = clock.now();
-        Ok(Window { from, until })
+/// Waits for the cluster, and reads its nodes. Returns false if a node is broken, so that more steps would only hide the cause.
+async fn settles(
+    stage: &Stage,
+    story: &Story,
+    teller: &Teller<'_>,
+    clients: &mut dyn AnyClients,
+    has_changed: bool,
+) -> Result<bool, Failure> {
+    let (watch, present) = (&stage.watch, teller.present());
+    let nodes = watch.cluster.nodes();
+    let is_whole = present.len() == nodes.len();
+    let is_well = || {
+        watch
+            .system
+            .check_health(&watch.cluster, stage.settle)
+            .is_ok()
+    };
+    if is_whole && has_changed && !block_in_place(is_well) {
+        return Ok(false);
     }
+    if teller.has_majority() {
+        let is_patient = is_whole || !matches!(story, Story::Drawn(walk) if !walk.majority);
+        let within = if is_patient { stage.settle } else { GLANCE };
+        clients
+            .step(&stage.enough, (Wish::Reads, &present), within)
+            .await?;
+    }
+    Ok(block_in_place(|| {
+        let is_gone = |node: &_| has_changed && stage.injector.look_at(node) == Life::Gone;
+        let gone = watch.cluster.on_each(nodes, |node, _| Ok(is_gone(node)));
+        let is_gone = gone.into_iter().flatten().any(|is_gone| is_gone);
+        !(is_gone || is_whole && watch.differs(&stage.enough))
+    }))
+}
 
-    /// Waits for the cluster, and reads its nodes. Returns false if a node is broken, so that more steps would only hide the cause.
-    async fn settles(
-        &self,
-        teller: &Teller<'_>,
-        clients: &mut dyn AnyClients,
-        has_changed: bool,
-    ) -> Result<bool, Failure> {
-        let (watch, present) = (self.watch, teller.present());
+/// Demands a write of these nodes. Records it and returns false if they take none.
+async fn writes(
+    stage: &Stage,
+    present: &[usize],
+    clients: &mut dyn AnyClients,
+    told: &mut Told,
+) -> Result<bool, Failure> {
+    let (watch, wish) = (&stage.watch, (Wish::Write, present));
+    let mut heard = clients.step(&stage.enough, wish, stage.settle).await?;
+    let mut waits = None;
+    if !heard.has_written {
+        waits = Some(block_in_place(|| Waits::begin(watch)));
+        heard = clients
+            .step(&stage.enough, wish, stage.settle * (PATIENCE - 1))
+            .await?;
+    }
+    told.calls.extend(heard.writes.pop());
+    if !heard.has_written && !stage.enough.is_stopped() {
         let nodes = watch.cluster.nodes();
-        let is_whole = present.len() == nodes.len();
-        let is_well = || {
-            watch
-                .system
-                .check_health(&watch.cluster, self.settle)
-                .is_ok()
+        let asked = |at: &usize| Asked {
+            seen: seen(watch, &nodes[*at].name, &heard.refused[*at].1),
+            has_served: false,
+            refused: heard.refused[*at].0,
         };
-        if is_whole && has_changed && !block_in_place(is_well) {
-            return Ok(false);
-        }
-        if teller.has_majority() {
-            let is_patient =
-                is_whole || !matches!(self.story, Story::Drawn(walk) if !walk.majority);
-            let within = if is_patient { self.settle } else { GLANCE };
-            clients
-                .step(self.enough, (Wish::Reads, &present), within)
-                .await?;
-        }
-        Ok(block_in_place(|| {
-            let is_gone = |node: &_| has_changed && self.injector.look_at(node) == Life::Gone;
-            let gone = watch.cluster.on_each(nodes, |node, _| Ok(is_gone(node)));
-            let is_gone = gone.into_iter().flatten().any(|is_gone| is_gone);
-            !(is_gone || is_whole && watch.differs(self.enough))
-        }))
+        let absent = (0..nodes.len()).filter(|at| !present.contains(at));
+        block_in_place(|| {
+            watch.record(&Entry::Standstill(Standstill {
+                absent: absent.map(|at| nodes[at].name.clone()).collect(),
+                writes: Writes {
+                    from: told.at,
+                    until: watch.clock.now(),
+                    taken: false,
+                    is_to_blame: true,
+                    nodes: present.iter().map(asked).collect(),
+                    overload: waits.and_then(|waits| waits.overload(watch)),
+                },
+            }));
+        });
     }
-
-    /// Demands a write of these nodes. Records it and returns false if they take none.
-    async fn writes(
-        &self,
-        present: &[usize],
-        clients: &mut dyn AnyClients,
-        told: &mut Told,
-    ) -> Result<bool, Failure> {
-        let (watch, wish) = (self.watch, (Wish::Write, present));
-        let mut heard = clients.step(self.enough, wish, self.settle).await?;
-        let mut waits = None;
-        if !heard.has_written {
-            waits = Some(block_in_place(|| Waits::begin(watch)));
-            heard = clients
-                .step(self.enough, wish, self.settle * (PATIENCE - 1))
-                .await?;
-        }
-        told.calls.extend(heard.writes.pop());
-        if !heard.has_written && !self.enough.is_stopped() {
-            let nodes = watch.cluster.nodes();
-            let asked = |at: &usize| Asked {
-                seen: seen(watch, &nodes[*at].name, &heard.refused[*at].1),
-                has_served: false,
-                refused: heard.refused[*at].0,
-            };
-            let absent = (0..nodes.len()).filter(|at| !present.contains(at));
-            block_in_place(|| {
-                watch.record(&Entry::Standstill(Standstill {
-                    absent: absent.map(|at| nodes[at].name.clone()).collect(),
-                    writes: Writes {
-                        from: told.at,
-                        until: watch.clock.now(),
-                        taken: false,
-                        is_to_blame: true,
-                        nodes: present.iter().map(asked).collect(),
-                        overload: waits.and_then(|waits| waits.overload(watch)),
-                    },
-                }));
-            });
-        }
-        Ok(heard.has_written)
-    }
+    Ok(heard.has_written)
 }

@@ -48,9 +48,21 @@ impl Manner {
         Self::Crashes,
     ];
 
+    /// Returns its name in the records of hunts.
+    pub(super) fn saved(self) -> &'static str {
+        match self {
+            Self::Search => "Search",
+            Self::Behind => "Behind",
+            Self::Blind => "Blind",
+            Self::Routine => "Routine",
+            Self::Contention => "Contention",
+            Self::Crashes => "Crashes",
+        }
+    }
+
     /// Returns the name under which the deck counts the workloads of this manner. So each workload meets each manner.
     pub(super) fn workloads(self) -> String {
-        format!("workload {self:?}")
+        format!("workload {}", self.saved())
     }
 
     /// Returns the name under which the deck counts the manners of a cluster of this size.

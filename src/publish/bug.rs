@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, path::PathBuf};
 
 use checkers::health::{CRASHED, NO_RECOVERY, NO_RESTART};
 use history::{Nanos, fault::FaultStep};
-use nemesis::{Arrangement, Filesystem, Kind, story::Told};
+use nemesis::{Filesystem, Kind, story::Told};
 use reports::{
     Report,
     bug::{Facts, Said},
@@ -21,7 +21,7 @@ use subject::{
 
 use super::{fault_words, rate::Rate, rejudge};
 use crate::{
-    config::{Config, Layers, NodeSource},
+    config::{Config, Layers, NodeSource, Schedule},
     output::terminal::Terminal,
     recorded::{recipe, remains, server_settings},
     registry,
@@ -159,7 +159,7 @@ fn recipe_of(dir: &RunDir, report: &Report, layers: &Layers, config: &Config) ->
     let faults = report.faults.iter().map(|fault| &fault.span);
     let injected = Vec::from_iter(faults.filter(|it| it.overlaps(Nanos(0), Nanos(u64::MAX))));
     let file = recipe_file(dir);
-    if config.schedule.crashes.is_some() || config.schedule.story.is_some() {
+    if let Schedule::Crashes(_) | Schedule::Story(_) = config.schedule {
         return recipe::text(
             &recipe::scripted(dir, &report.meta, layers.clone()).ok()?,
             &[],
@@ -167,11 +167,11 @@ fn recipe_of(dir: &RunDir, report: &Report, layers: &Layers, config: &Config) ->
         )
         .ok();
     }
-    let is_script = matches!(config.schedule.arrangement, Arrangement::Script(_));
+    let is_script = config.schedule.script().is_some();
     if (injected.len() <= LINES || is_script) && dir.path().join(LEDGER).exists() {
         let layers = recipe::scripted(dir, &report.meta, layers.clone()).ok()?;
-        if let Arrangement::Script(lines) = layers.config().ok()?.schedule.live.arrangement {
-            return recipe::text(&layers, &lines, &file).ok();
+        if let Some(lines) = layers.config().ok()?.schedule.script() {
+            return recipe::text(&layers, lines, &file).ok();
         }
     }
     let mut changed = layers.for_file(&file).changed();
@@ -193,7 +193,7 @@ fn recipe_of(dir: &RunDir, report: &Report, layers: &Layers, config: &Config) ->
 fn remains_of(dir: &RunDir, config: &Config) -> Option<String> {
     let names = remains::names(dir.path());
     let when = match remains::kept_each_time(config) {
-        _ if config.schedule.crashes.is_some() => {
+        _ if config.schedule.crashes().is_some() => {
             "as the crash left it, before the server started again"
         }
         0 => "as it was at the end of the run",

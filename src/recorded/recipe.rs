@@ -5,7 +5,7 @@ use std::{path::Path, time::Duration};
 
 use history::Nanos;
 use nemesis::{
-    Arrangement, Line, Time, Trigger,
+    Line, Time, Trigger,
     story::{Step, Story, Told},
 };
 use reports::{
@@ -19,7 +19,7 @@ use subject::{
     record::{FAULTS, LEDGER, fault_events, lines},
 };
 
-use crate::config::{CRASHES, Layers, Origin, STORY};
+use crate::config::{CRASHES, Config, Layers, Origin, STORY, Schedule};
 
 /// The origin that is recorded for each value that comes from the record of the repeated run.
 const RECORD: Origin = Origin::Flag("the run's record");
@@ -34,25 +34,29 @@ pub(crate) fn scripted(
     mut layers: Layers,
 ) -> Result<Layers, Failure> {
     let config = layers.config()?;
-    if config.schedule.crashes.is_some() {
-        if dir.path().join(super::remains::CRASH).exists() {
+    match config.schedule {
+        Schedule::Crashes(_) if dir.path().join(super::remains::CRASH).exists() => {
             let state = serde_json::json!({ CRASHES: { "state": dir.path() } });
-            layers.set(
-                "schedule",
-                serde_yaml::to_value(state).map_err(|e| Failure::usage(e.to_string()))?,
-                RECORD,
-            )?;
+            let state = serde_yaml::to_value(state).map_err(|e| Failure::usage(e.to_string()))?;
+            layers.set("schedule", state, RECORD)?;
         }
-        return Ok(layers);
+        Schedule::Crashes(_) => {}
+        Schedule::Story(_) => {
+            let told: Vec<Told> = lines(&dir.path().join(Told::FILE))?;
+            let steps = Vec::from_iter(told.into_iter().map(|it| it.step));
+            set_story(&mut layers, &steps)?;
+        }
+        Schedule::Live(_) | Schedule::Sweep(_) => return with_script(dir, meta, &config, layers),
     }
-    if config.schedule.story.is_some() {
-        let told: Vec<Told> = lines(&dir.path().join(Told::FILE))?;
-        set_story(
-            &mut layers,
-            &Vec::from_iter(told.into_iter().map(|it| it.step)),
-        )?;
-        return Ok(layers);
-    }
+    Ok(layers)
+}
+
+fn with_script(
+    dir: &RunDir,
+    meta: &RunMeta,
+    config: &Config,
+    mut layers: Layers,
+) -> Result<Layers, Failure> {
     let ledger = dir.path().join(LEDGER);
     let lines = match ledger.exists() {
         true => nemesis::script(&ledger, &fault_events(&dir.path().join(FAULTS))?)?,
@@ -63,9 +67,7 @@ pub(crate) fn scripted(
     let lines: Vec<Line> = lines.into_iter().filter(within).collect();
     let mut time = config.run.time.0;
     // A search ends at the first broken node, often long before its planned end.
-    if let (Arrangement::Search(_), Some(worked)) =
-        (&config.schedule.arrangement, meta.phases.workload)
-    {
+    if let (Some(_), Some(worked)) = (config.schedule.search(), meta.phases.workload) {
         time = time.min(Duration::from_secs(
             worked.until.since(Nanos(0)).as_secs() + 1,
         ));
@@ -112,13 +114,13 @@ pub(crate) fn awaited_until(lines: &[Line]) -> Duration {
 pub(crate) fn text(layers: &Layers, lines: &[Line], file: &Path) -> Result<String, Failure> {
     let changed = layers.for_file(file).changed();
     let schedule = layers.config()?.schedule;
-    let (mut text, crashes) = (String::new(), schedule.crashes.is_some());
+    let (mut text, crashes) = (String::new(), schedule.crashes().is_some());
     for (key, value) in changed.as_mapping().into_iter().flatten() {
         if crashes || key != "faults" && key != "schedule" {
             text.push_str(&format!("{}: {}\n", flow(key), flow(value)));
         }
     }
-    if let Some(Story::Written(steps)) = &schedule.story {
+    if let Schedule::Story(Story::Written(steps)) = &schedule {
         let steps = steps
             .iter()
             .map(|step| format!("    - {}\n", flow(&step.to_string().into())));

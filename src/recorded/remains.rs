@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use control::Cluster;
-use nemesis::{Arrangement, Disks, Kind};
+use nemesis::{Disks, Kind};
 use reports::Report;
 use runner::store::RunDir;
 
@@ -21,10 +21,7 @@ const SUFFIX: &str = ".tar.zst";
 /// Returns how much is copied right after each power failure. That takes time, so only a script does it, such as that of a repeated
 /// run. Other runs keep the directories as they are in the end.
 pub(crate) fn kept_each_time(config: &Config) -> u64 {
-    match config.schedule.arrangement {
-        Arrangement::Script(_) => MOST,
-        _ => 0,
-    }
+    config.schedule.script().map_or(0, |_| MOST)
 }
 
 /// Fetches the data of the nodes that lost power before the first finding, if there is one. The finding's own node comes first.

@@ -10,7 +10,7 @@ use std::{
 use files::secrets::BLOT;
 use history::Nanos;
 use nemesis::{
-    Arrangement, Cue, Filesystem, Kind, Line, Time, Trigger,
+    Cue, Filesystem, Kind, Line, Time, Trigger,
     story::{Step, Story},
 };
 use reports::{
@@ -33,7 +33,7 @@ use super::{
 };
 use crate::{
     args::RunArgs,
-    config::{Config, Layers, Origin},
+    config::{Config, Layers, Origin, Schedule},
     execute,
     output::terminal::Terminal,
     process::signals::Signals,
@@ -195,8 +195,8 @@ impl Replay {
     /// Returns the script of faults: which fault begins when, and for how long. A configuration without a script is an error:
     /// the user has to run that configuration first, and then pass the resulting run to `schism shrink`.
     pub(crate) fn script(&self) -> Result<Vec<Line>, Failure> {
-        match self.config()?.schedule.live.arrangement {
-            Arrangement::Script(lines) => Ok(lines),
+        match self.config()?.schedule.script() {
+            Some(lines) => Ok(lines.to_vec()),
             _ if self.story().is_some() => Ok(Vec::new()),
             _ if self.is_of_crashes() => Err(Failure::usage(format!(
                 "{} is a single crash state, so there is nothing to shrink; `schism repro` starts the servers on it",
@@ -216,8 +216,8 @@ impl Replay {
 
     /// Returns the steps, if the run is a story that lists them.
     pub(crate) fn story(&self) -> Option<Vec<Step>> {
-        match self.config().ok()?.schedule.story? {
-            Story::Written(steps) => Some(steps),
+        match self.config().ok()?.schedule {
+            Schedule::Story(Story::Written(steps)) => Some(steps),
             _ => None,
         }
     }
@@ -245,7 +245,7 @@ impl Replay {
     /// Returns whether the run has crash states in place of live faults.
     pub(crate) fn is_of_crashes(&self) -> bool {
         self.config()
-            .is_ok_and(|config| config.schedule.crashes.is_some())
+            .is_ok_and(|config| config.schedule.crashes().is_some())
     }
 
     /// Returns whether the power fails in this run.

@@ -92,8 +92,7 @@ pub(super) fn run(
         config: &config,
         options: config
             .schedule
-            .crashes
-            .as_ref()
+            .crashes()
             .expect("the schedule is `crashes`"),
         seed,
         settings: &settings,

@@ -38,7 +38,7 @@ use crate::{
     execute::{
         drive,
         heal::{Recovered, Recovering},
-        random,
+        random, stage,
         watch::Watch,
     },
     recorded::{logs, signature},
@@ -152,7 +152,7 @@ impl Log {
             Arc::clone(service.system()),
             RunClock::since(zero),
         );
-        let watch = drive::watch(
+        let watch = stage::watch(
             plan.config,
             service,
             (&dir, &cluster, clock),
@@ -182,7 +182,7 @@ impl Log {
             faults: Vec::new(),
             runtime: runtime
                 .map_err(|e| Failure::infrastructure(format!("cannot start threads: {e}")))?,
-            settle: drive::settle(plan.config, service),
+            settle: stage::settle(plan.config, service),
             injector: Arc::new(watch.listen(injector, None)),
             written: 0,
             watch,
@@ -223,7 +223,7 @@ impl Log {
             time,
             settle: self.settle,
             nodes: cluster.nodes().to_vec(),
-            limits: drive::limits(plan.config, service),
+            limits: stage::limits(plan.config, service),
             clock: *clock,
             dir,
             counters: &Counters::new(),

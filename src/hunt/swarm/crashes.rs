@@ -33,7 +33,7 @@ pub(in crate::hunt) struct Turn<'a> {
 impl Swarm {
     /// Returns whether the user has asked for nothing but crash states.
     pub(in crate::hunt) fn only_crashes(&self) -> bool {
-        self.config.schedule.crashes.is_some()
+        self.config.schedule.crashes().is_some()
     }
 
     /// Returns whether the nodes and the user's settings allow crash states.

@@ -21,7 +21,7 @@ use super::{
     stress::{Manner, Stress},
 };
 use crate::{
-    config::{Config, LabChoice, Layers, NodeSource, Origin, SWEEP},
+    config::{Config, LabChoice, Layers, NodeSource, Origin, SWEEP, Schedule},
     execute::survey::{Abilities, Survey},
     registry,
     registry::{RegisteredTarget, TargetKind},
@@ -109,7 +109,7 @@ pub(super) struct Plan {
 impl Plan {
     /// Returns the setting and the value under which the deck has counted its manner.
     pub(super) fn manner(&self) -> (&'static str, String) {
-        (Manner::setting(self.nodes), format!("{:?}", self.manner))
+        (Manner::setting(self.nodes), self.manner.saved().to_owned())
     }
 
     /// Returns the name of the way in which the cluster is stressed.
@@ -117,7 +117,12 @@ impl Plan {
         match self.manner {
             Manner::Search => "moments",
             Manner::Behind => "catching up",
-            Manner::Blind => "blind",
+            // The user may have chosen the schedule.
+            Manner::Blind => match self.layers.config().map(|it| it.schedule) {
+                Ok(Schedule::Story(_)) => "story",
+                Ok(schedule) if schedule.search().is_some() => "moments",
+                _ => "blind",
+            },
             Manner::Routine => "in turn",
             Manner::Contention => "no faults",
             Manner::Crashes => "crash states",
@@ -586,7 +591,7 @@ impl Swarm {
         let all = Vec::from_iter(all.into_iter().filter(|(.., possible)| *possible));
         let named = all
             .iter()
-            .map(|(it, weight, _)| (format!("{it:?}"), *weight));
+            .map(|(it, weight, _)| (it.saved().to_owned(), *weight));
         let at = deck.share(Manner::setting(stress.nodes), named);
         at.map_or(Manner::Contention, |at| all[at].0)
     }
@@ -615,7 +620,9 @@ fn what(config: &Config, nodes: usize, manner: Manner, faults: &str) -> String {
         Manner::Behind => format!("{faults} while a follower catches up"),
         Manner::Blind => faults.to_owned(),
         Manner::Routine => format!("{faults} in turn"),
-        Manner::Contention if config.schedule.sweep.is_some() => "no faults, a sweep".to_owned(),
+        Manner::Contention if matches!(config.schedule, Schedule::Sweep(_)) => {
+            "no faults, a sweep".to_owned()
+        }
         Manner::Contention => "no faults".to_owned(),
         Manner::Crashes => format!("{faults} at every file operation"),
     });
@@ -774,7 +781,7 @@ mod tests {
                 .config()
                 .unwrap()
                 .schedule
-                .crashes
+                .crashes()
                 .unwrap()
                 .rounds
                 .unwrap()

@@ -1,0 +1,108 @@
+//! The end of every schedule with a live cluster: heals all faults, demands that the system serves and takes a write, and makes the
+//! final reads.
+
+use std::{sync::Arc, time::Duration};
+
+use history::Nanos;
+use reports::{Phases, Window};
+use runner::blocking;
+use subject::{
+    clients::AnyClients,
+    exit::{Exit, Failure},
+    long::Sifted,
+};
+
+use super::{
+    heal::{Recovering, heal},
+    stage::{Played, SLACK, Stage, window},
+};
+use crate::process::bug_report::caught_async;
+
+/// The age at which a write of the workload no longer shows that the system takes writes.
+const LATELY: Duration = Duration::from_secs(2);
+
+/// The results of the phases.
+pub(super) struct Driven {
+    pub(super) phases: Phases,
+    /// The nodes on which the system's process exited on its own, and not through a fault.
+    pub(super) ended: Vec<String>,
+    pub(super) broken: Vec<String>,
+    /// True if a fault could not be undone.
+    pub(super) unhealed: bool,
+    pub(super) failure: Option<Failure>,
+    pub(super) sifted: Sifted,
+}
+
+/// Takes all steps that the end of the workload allows, and closes the journal.
+pub(super) async fn recover(
+    stage: &Stage,
+    played: Played,
+    mut clients: Box<dyn AnyClients>,
+) -> Driven {
+    let Stage { watch, stop, .. } = stage;
+    let workload = played.worked.as_ref().ok().copied();
+    let mut failure = played.worked.err();
+    watch.ui.phase("heal", Duration::ZERO);
+    let from = watch.clock.now();
+    let still_active = heal(&stage.injector).await;
+    let unhealed = !still_active.is_empty();
+    let recovering = Recovering {
+        watch: watch.clone(),
+        injector: Arc::clone(&stage.injector),
+        settle: stage.settle,
+        // Servers that other people run may be out of reach for reasons that schism cannot see.
+        blame: !unhealed && !stage.config.is_attached(),
+        stop: stop.clone(),
+    };
+    let mut recovered = recovering.serves().await;
+    if failure.is_none() && !unhealed && !stop.is_stopped() {
+        let lately = Nanos(from.0.saturating_sub(LATELY.as_nanos() as u64));
+        let calm = watch.so_far(|excuses| excuses.calm()).flatten();
+        let calm = calm.map_or(lately, |calm| calm.max(lately));
+        let wrote = recovering.takes_writes(&mut *clients, calm, &mut recovered);
+        failure = caught_async(wrote).await.and_then(|it| Ok(it?)).err();
+    }
+    let until = watch.clock.now();
+    let mut phases = Phases {
+        workload,
+        heal: Some(Window { from, until }),
+        final_reads: None,
+    };
+    failure = failure.or(recovered.failure);
+    if !stop.is_stopped() && !played.is_silent && !recovered.lost && failure.is_none() {
+        let reading = read(stage, recovering, &mut *clients);
+        match watch.during(&stage.injector, reading).await {
+            Ok(read) => phases.final_reads = Some(read),
+            Err(e) => failure = Some(e),
+        }
+    }
+    if let Err(e) = caught_async(clients.close()).await.and_then(|it| Ok(it?)) {
+        // An earlier error may only be a consequence of a bug in schism.
+        failure = failure.filter(|_| e.exit != Exit::Bug).or(Some(e));
+    }
+    let failure = failure.or(watch.unrecorded.get().map(Failure::infrastructure));
+    // After an error, the journal may lack calls that the sieve has seen.
+    let sifted = failure.is_none().then(|| stage.sifted.clone());
+    let mishap = stage.mishap.get().cloned();
+    Driven {
+        phases,
+        ended: recovered.ended,
+        broken: mishap.into_iter().chain(still_active).collect(),
+        unhealed,
+        sifted: sifted.unwrap_or_default(),
+        failure,
+    }
+}
+
+/// Makes the final reads, and compares the digests of the nodes.
+async fn read(
+    stage: &Stage,
+    by: Recovering,
+    clients: &mut dyn AnyClients,
+) -> Result<Window, Failure> {
+    stage.watch.ui.phase("final reads", Duration::ZERO);
+    let patience = stage.config.run.op_timeout.0 * 4 + SLACK;
+    let read = caught_async(clients.look(&stage.stop, patience)).await;
+    blocking(move || by.watch.compare(by.settle, by.blame, &by.stop)).await;
+    Ok(window(&read??))
+}

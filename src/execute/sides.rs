@@ -1,0 +1,45 @@
+//! Tells the clients which nodes a partition cuts off.
+
+use std::{
+    collections::BTreeSet,
+    sync::{Mutex, PoisonError},
+};
+
+use history::{
+    Nodes,
+    fault::{FaultEvent, FaultId, FaultStep},
+};
+use runner::CutOff;
+
+use super::silence::FirstFault;
+
+/// An observer of faults that tells the clients which nodes a partition cuts off. It also records the time of the first fault.
+pub(super) struct Sides {
+    pub(super) cut_off: CutOff,
+    pub(super) names: Nodes,
+    pub(super) in_force: Mutex<BTreeSet<FaultId>>,
+    pub(super) first: FirstFault,
+}
+
+impl Sides {
+    /// Receives a step of a fault. If a partition begins or ends, tells the clients which nodes are on a side without a
+    /// majority. Such nodes might not answer while the partition lasts.
+    pub(super) fn tell(&self, event: &FaultEvent) {
+        if event.step == FaultStep::Inject {
+            let _ = self.first.set(event.time);
+        }
+        let mut in_force = self.in_force.lock().unwrap_or_else(PoisonError::into_inner);
+        let say = match event.step {
+            FaultStep::Inject if event.ok && in_force.insert(event.fault) => CutOff::cut,
+            FaultStep::Heal if in_force.remove(&event.fault) => CutOff::healed,
+            _ => return,
+        };
+        let few = |side: &&Vec<String>| side.len() * 2 <= self.names.iter().len();
+        for node in event.sides.iter().filter(few).flatten() {
+            let known = self.names.iter().find(|(_, name)| name == node);
+            if let Some((id, _)) = known {
+                say(&self.cut_off, id);
+            }
+        }
+    }
+}

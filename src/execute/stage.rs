@@ -1,0 +1,295 @@
+//! What all schedules with a live cluster share: its clients, the injector of faults, the watch on its nodes, and the reasons to end early.
+
+use std::{
+    sync::{Arc, Mutex, OnceLock},
+    time::Duration,
+};
+
+use control::Cluster;
+use history::{Nodes, fault::FaultEvent};
+use kit::Service;
+use nemesis::{Capabilities, DeadMan, Injector, Ledger, Sight};
+use reports::Window;
+use runner::{Counters, Limits, PhaseSummary, RunClock, StopToken, blocking, store::RunDir};
+use subject::{
+    Listener,
+    clients::{AnyClients, Setup},
+    exit::Failure,
+    health::{Entry, Terms},
+    long::Sifted,
+    record::{FAULTS, LEDGER},
+};
+
+use super::{
+    drive::Ready,
+    sides::Sides,
+    silence::{self, FirstFault},
+    watch::Watch,
+};
+use crate::{config::Config, output::ui::Ui, process::bug_report, recorded::logs};
+
+/// The extra time that a phase gets beyond its planned duration. After that time, the phase is stopped.
+pub(super) const SLACK: Duration = Duration::from_secs(30);
+
+/// A cluster on which a schedule can play.
+pub(super) struct Stage {
+    pub(super) config: Config,
+    /// The seed of the faults.
+    pub(super) seed: u64,
+    pub(super) injector: Arc<Injector>,
+    pub(super) watch: Watch,
+    pub(super) counters: Counters,
+    pub(super) sifted: Sifted,
+    /// The time that the system may take to recover.
+    pub(super) settle: Duration,
+    /// The user's interrupt.
+    pub(super) stop: StopToken,
+    /// Ends the workload and the faults early: after an interrupt or an error, at a violation under `--fail-fast`, if all calls fail at
+    /// the start, or if the schedule has broken a node.
+    pub(super) enough: StopToken,
+    /// Why the faults stopped before their time, although the clients went on.
+    pub(super) mishap: OnceLock<String>,
+    service: Service,
+    first_fault: FirstFault,
+}
+
+/// How the workload has ended.
+pub(super) struct Played {
+    pub(super) worked: Result<Window, Failure>,
+    /// Whether it was stopped because no call succeeded.
+    pub(super) is_silent: bool,
+}
+
+impl Stage {
+    /// Creates the clients and the injector, and heals what earlier runs have left.
+    pub(super) async fn open(
+        ready: Ready,
+        sight: Sight,
+        clock: RunClock,
+        ui: &Arc<Ui>,
+        stop: StopToken,
+    ) -> Result<(Arc<Self>, Box<dyn AnyClients>), Failure> {
+        let (config, service, nodes) = (ready.config, ready.service, ready.cluster.nodes());
+        let (counters, enough, sifted) = (Counters::new(), StopToken::new(), Sifted::default());
+        let settle = settle(&config, &service);
+        let asked = subject::named(config.workload.0)?.workload;
+        let clients = asked.expect("a runnable workload").driven.open(Setup {
+            service: &service,
+            settings: &ready.settings,
+            lacks: ready.lacks,
+            seed: ready.seed,
+            expect: &ready.meta.expectation,
+            clients: config.run.concurrency.of(nodes.len()),
+            rate: config.run.rate,
+            reads: config.run.reads,
+            time: config.run.time.0,
+            settle,
+            nodes: nodes.to_vec(),
+            limits: limits(&config, &service),
+            clock,
+            dir: &ready.dir,
+            counters: &counters,
+            ui: &(ui.clone() as Arc<dyn Listener>),
+            fail_fast: config.run.fail_fast.then(|| enough.clone()),
+            long_after: config.run.long_after.saturating_mul(1_000_000),
+            sifted: sifted.clone(),
+            past: None,
+        })?;
+        let watch = watch(&config, &service, (&ready.dir, &ready.cluster, clock), ui);
+        let first_fault = FirstFault::default();
+        let sides = Sides {
+            cut_off: clients.cut_off(),
+            names: Nodes::new(nodes.iter().map(|it| &it.name)),
+            in_force: Mutex::default(),
+            first: Arc::clone(&first_fault),
+        };
+        let injector = injector(&watch, ready.capabilities, ready.deadman, &counters, sides)?;
+        let ends = config.schedule.ends_at_a_crash(config.run.fail_fast);
+        let injector = watch.listen(
+            injector.mounting(ready.mounts),
+            ends.then(|| enough.clone()),
+        );
+        let ui = Arc::clone(ui);
+        let injector = blocking(move || {
+            let injector = injector.seeing(sight, logs::is_log)?;
+            injector.note_uploads().map_err(unrecorded)?;
+            injector.learn_connections();
+            for (node, fault) in injector.clear_leftovers()? {
+                ui.warn(&format!(
+                    "healed {node}: it was still cut off by {fault} of an earlier run"
+                ));
+            }
+            Ok::<_, Failure>(Arc::new(injector))
+        });
+        let stage = Self {
+            seed: ready.seed.derive("faults").0,
+            injector: injector.await?,
+            mishap: OnceLock::new(),
+            config,
+            watch,
+            counters,
+            sifted,
+            settle,
+            stop,
+            enough,
+            service,
+            first_fault,
+        };
+        Ok((Arc::new(stage), clients))
+    }
+
+    /// Returns the planned duration of the workload.
+    pub(super) fn time(&self) -> Duration {
+        self.config.run.time.0
+    }
+
+    /// Lets a schedule play, and meanwhile watches the nodes, the first calls and the user.
+    pub(super) async fn watching(
+        &self,
+        playing: impl Future<Output = Result<Window, Failure>>,
+    ) -> Played {
+        let (stop, enough) = (self.stop.clone(), self.enough.clone());
+        let forward = tokio::spawn(async move {
+            stop.stopped().await;
+            enough.stop();
+        });
+        let silent = tokio::spawn(silence::watch(
+            self.counters.clone(),
+            Arc::clone(&self.first_fault),
+            self.service.failings().recovers_within,
+            self.watch.clock,
+            self.enough.clone(),
+            Arc::clone(&self.watch.ui),
+        ));
+        let playing = bug_report::caught_async(playing);
+        let worked = self.watch.during(&self.injector, playing).await.flatten();
+        silent.abort();
+        forward.abort();
+        let is_silent = silent.await.unwrap_or(false);
+        Played { worked, is_silent }
+    }
+
+    /// Lets the clients work for the planned time.
+    pub(super) async fn work(&self, clients: &mut dyn AnyClients) -> Result<Window, Failure> {
+        let cap = self.time() + self.config.run.op_timeout.0 + SLACK;
+        Ok(window(&clients.work(&self.enough, cap).await?))
+    }
+
+    /// Lets the clients work while `faults` runs, and waits for both.
+    pub(super) async fn work_beside(
+        &self,
+        clients: &mut dyn AnyClients,
+        faults: impl Future<Output = Result<(), String>> + Send + 'static,
+    ) -> Result<Window, Failure> {
+        let faults = tokio::spawn(faults);
+        let worked = bug_report::caught_async(self.work(clients)).await.flatten();
+        if worked.is_err() {
+            self.enough.stop();
+        }
+        match faults.await {
+            Ok(Ok(())) => {}
+            Ok(Err(e)) => {
+                _ = self
+                    .mishap
+                    .set(format!("fault injection stopped early: {e}"))
+            }
+            Err(panic) => return worked.and(Err(bug_report::failure(&*panic.into_panic()))),
+        }
+        worked
+    }
+}
+
+pub(super) fn window(summary: &PhaseSummary) -> Window {
+    Window {
+        from: summary.started,
+        until: summary.ended,
+    }
+}
+
+/// Returns the time that the system may take to recover.
+pub(super) fn settle(config: &Config, service: &Service) -> Duration {
+    config.run.settle.0.max(service.failings().recovers_within)
+}
+
+/// Returns the time limits of the clients.
+pub(super) fn limits(config: &Config, service: &Service) -> Limits {
+    let usual = Limits::default();
+    Limits {
+        op_deadline: config.run.op_timeout.0,
+        connect_deadline: service
+            .connects_within()
+            .map_or(usual.connect_deadline, |t| t.max(usual.connect_deadline)),
+        ..usual
+    }
+}
+
+/// Begins to watch the nodes, and records the terms on which they are judged.
+pub(super) fn watch(
+    config: &Config,
+    service: &Service,
+    (dir, cluster, clock): (&RunDir, &Cluster, RunClock),
+    ui: &Arc<Ui>,
+) -> Watch {
+    let failings = service.failings();
+    let has_words = failings.excuses.iter().any(|excuse| excuse.says.is_some());
+    let watch = Watch {
+        dir: dir.clone(),
+        cluster: cluster.clone(),
+        system: Arc::clone(service.system()),
+        clock,
+        ui: Arc::clone(ui),
+        unrecorded: Arc::default(),
+        marks: Arc::default(),
+        dates_lines: Arc::new((has_words && !config.is_attached()).into()),
+    };
+    watch.record(&Entry::Terms(Terms {
+        warn_only: config.run.warn_only.clone(),
+        fail_on_leads: config.run.fail_on_leads,
+        availability: config.run.availability,
+        log_patterns: [config.run.log_patterns.clone(), failings.leads].concat(),
+        excuses: failings.excuses,
+        caveats: service.explanations().to_vec(),
+        recovers_within: history::Nanos(settle(config, service).as_nanos() as u64),
+        watched: watch.system.processes().is_some(),
+        nodes: cluster.nodes().len(),
+        goes_on: config.schedule.goes_on(),
+    }));
+    watch
+}
+
+fn unrecorded(error: impl std::fmt::Display) -> Failure {
+    Failure::infrastructure(format!("cannot update the fault ledger: {error}"))
+}
+
+fn injector(
+    watch: &Watch,
+    capabilities: Capabilities,
+    deadman: DeadMan,
+    counters: &Counters,
+    sides: Sides,
+) -> Result<Injector, Failure> {
+    let ledger = Ledger::open(&watch.dir.path().join(LEDGER)).map_err(unrecorded)?;
+    let (counters, clock, told) = (counters.clone(), watch.clock, watch.clone());
+    let calls = move || {
+        let outcomes = counters.snapshot().outcomes;
+        (outcomes.total(), outcomes.ok)
+    };
+    let on_step = move |event: &FaultEvent| {
+        if let Err(e) = told.dir.append_json(FAULTS, event) {
+            told.ui.warn(&e.to_string());
+        }
+        told.ui.fault(event);
+        sides.tell(event);
+        told.follow(event);
+    };
+    let injector = Injector::new(
+        watch.cluster.clone(),
+        Arc::clone(&watch.system),
+        capabilities,
+        ledger,
+        deadman,
+        Arc::new(move || clock.now()),
+        Arc::new(on_step),
+    );
+    Ok(injector.counting(Arc::new(calls)))
+}
