@@ -17,6 +17,12 @@ use subject::exit::Failure;
 
 pub(crate) use self::adapters::is_declared;
 
+/// Returns nodes on which a target can describe itself. Their addresses are numbers, because a target may look up a name at once.
+pub(crate) fn placeholders(count: usize) -> Vec<Node> {
+    let address = |n| std::net::Ipv4Addr::from(0x7f00_0000 + n as u32).to_string();
+    Vec::from_iter((1..=count).map(|n| Node::new(format!("n{n}"), address(n))))
+}
+
 /// Defines `OPTIONAL` and `LACKING` from a list of cargo features, each with the targets that it builds.
 macro_rules! optional_targets {
     ($($feature:literal => $($product:ty),+;)*) => {

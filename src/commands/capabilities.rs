@@ -6,10 +6,10 @@ use kit::{Attaching, Service, Source};
 use serde::Serialize;
 use serde_yaml::Mapping;
 
-use crate::registry::RegisteredTarget;
+use crate::registry::{RegisteredTarget, placeholders};
 
 /// The sizes of cluster that are looked at. Some capabilities need several nodes, and others a single one.
-const SIZES: [u32; 4] = [3, 5, 6, 1];
+const SIZES: [usize; 4] = [3, 5, 6, 1];
 
 /// What a target can do with its default options.
 #[derive(Serialize)]
@@ -51,8 +51,8 @@ fn distinct<T: PartialEq>(items: impl IntoIterator<Item = T>) -> Vec<T> {
 
 /// Returns the target on each size of cluster that it accepts. No node is contacted.
 fn clusters(target: &RegisteredTarget, options: &Mapping) -> Vec<(Service, Vec<Node>)> {
-    let on = |size: u32| {
-        let nodes = Vec::from_iter((1..=size).map(|n| Node::new(format!("n{n}"), format!("n{n}"))));
+    let on = |size| {
+        let nodes = placeholders(size);
         Some((target.service(options, nodes.clone())?.ok()?, nodes))
     };
     SIZES.into_iter().filter_map(on).collect()

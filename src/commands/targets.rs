@@ -1,7 +1,7 @@
 //! `schism list targets`: prints every supported system with its workloads, faults, capabilities and settings. If this build of
 //! schism lacks a system, the list shows the command that installs a build with that system.
 
-use control::{Node, System};
+use control::System;
 use kit::Service;
 use serde_json::{Value, json};
 use subject::exit::{Exit, Failure};
@@ -12,7 +12,7 @@ use crate::{
     output::terminal::Terminal,
     recorded::track_record::{TrackRecord, Tried},
     registry,
-    registry::RegisteredTarget,
+    registry::{RegisteredTarget, placeholders},
 };
 
 /// A target and its description.
@@ -53,9 +53,8 @@ pub(crate) fn list(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failure
 
 fn known(entry: &'static RegisteredTarget, record: &TrackRecord) -> Result<Known, Failure> {
     // No node is contacted: a system can describe itself without running.
-    let on = |nodes: u32| {
-        let nodes = (1..=nodes).map(|n| Node::new(format!("n{n}"), format!("n{n}")));
-        let service = entry.service(&entry.default_options(), nodes.collect());
+    let on = |nodes| {
+        let service = entry.service(&entry.default_options(), placeholders(nodes));
         service.expect("adapters are not listed as targets")
     };
     // Try three nodes first. Fall back to one node, because some systems consist of a single server.

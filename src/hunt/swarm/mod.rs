@@ -6,7 +6,6 @@ mod load;
 
 use std::{collections::BTreeSet, path::PathBuf, time::Duration};
 
-use control::Node;
 use generator::Seed;
 use kit::Deployment;
 use nemesis::{Kind, Time};
@@ -24,7 +23,7 @@ use crate::{
     config::{Config, LabChoice, Layers, NodeSource, Origin, SWEEP, Schedule},
     execute::survey::{Abilities, Survey},
     registry,
-    registry::{RegisteredTarget, TargetKind},
+    registry::{RegisteredTarget, TargetKind, placeholders},
 };
 
 /// The origin of every value that a hunt sets.
@@ -508,8 +507,7 @@ impl Swarm {
 
     /// Returns what the system can do with these options on so many nodes.
     fn abilities(&self, config: &Config, nodes: usize) -> Result<Abilities, Failure> {
-        let nodes = (1..=nodes).map(|n| Node::new(format!("n{n}"), format!("n{n}")));
-        let nodes = Vec::from_iter(nodes);
+        let nodes = placeholders(nodes);
         let deployed =
             self.target.kind == TargetKind::Product && config.source == NodeSource::Machines;
         let service = deployed.then(|| self.target.service(&config.target.options, nodes.clone()));
@@ -690,8 +688,8 @@ mod tests {
         for target in registry::targets().iter().filter(|t| !t.safe().is_empty()) {
             for plan in plans(target.name, &[], 25).1 {
                 let options = plan.layers.config().unwrap().target.options;
-                let nodes = (0..plan.nodes).map(|n| Node::new(format!("n{n}"), "host"));
-                let service = target.service(&options, nodes.collect()).unwrap().unwrap();
+                let nodes = placeholders(plan.nodes);
+                let service = target.service(&options, nodes).unwrap().unwrap();
                 for caveat in service.explanations() {
                     let loses = caveat.explains.iter().any(|code| code == "lost-update");
                     let always = caveat.after.is_empty() && caveat.before.is_none();
