@@ -122,6 +122,19 @@ pub const POWER_FAILURES: &[&str] = &["lose-unsynced", "power"];
 /// The kinds of fault that end a process without warning, so that the contents of its memory are lost.
 pub const CRASHES: &[&str] = &["kill", "crash-loop", "lose-unsynced", "power"];
 
+/// The kinds of fault that stop a process in an orderly way, and start it again as it was.
+pub const STOPS: &[&str] = &["terminate", "rolling-restart"];
+
+/// The kinds of fault that deny a process something that it needs, so that it may give up.
+pub const HARDSHIPS: &[&str] = &[
+    "memory",
+    "descriptors",
+    "disk",
+    "fill",
+    "read-only",
+    "corrupt",
+];
+
 /// The kinds of fault after which a leader can be replaced while it still runs.
 pub const DEPOSING: &[&str] = &[
     "partition",
@@ -281,6 +294,17 @@ impl Caveat {
             && (self.after.is_empty() || self.triggers().any(pulled))
             && compared(&self.since, |running, limit| running >= limit)
             && compared(&self.before, |running, limit| running < limit)
+    }
+
+    /// Returns the kinds of fault that the caveat names. An entry that cannot be read comes whole.
+    pub fn kinds(&self) -> impl Iterator<Item = &str> {
+        self.after
+            .iter()
+            .filter_map(|entry| match Trigger::read(entry) {
+                Some(Trigger::Fault(kind, _)) => Some(kind),
+                Some(Trigger::Race(_)) => None,
+                None => Some(entry.as_str()),
+            })
     }
 
     fn triggers(&self) -> impl Iterator<Item = Trigger<'_>> {

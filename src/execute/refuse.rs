@@ -17,14 +17,19 @@ use crate::{
     registry::RegisteredTarget,
 };
 
-/// Refuses a target whose excuses name a kind of fault that does not exist. Such an excuse would silently never apply.
+/// Refuses a target whose excuses or caveats name a kind of fault that does not exist. They would silently never apply.
 pub(super) fn misspelt(service: &kit::Service) -> Result<(), Failure> {
     let (system, excuses) = (service.system(), service.failings().excuses);
     let kinds = excuses.iter().flat_map(|excuse| &excuse.after);
     kinds
         .filter(|kind| *kind != "*" && *kind != Excuse::ANY_NODE)
         .try_for_each(|kind| kind.parse::<Kind>().map(drop))
-        .map_err(|e| Failure::usage(format!("an excuse of {}: {e}", system.name())))
+        .map_err(|e| Failure::usage(format!("an excuse of {}: {e}", system.name())))?;
+    let kinds = service.explanations().iter().flat_map(kit::Caveat::kinds);
+    kinds
+        .filter(|kind| !kind.ends_with('*'))
+        .try_for_each(|kind| kind.parse::<Kind>().map(drop))
+        .map_err(|e| Failure::usage(format!("a caveat of {}: {e}", system.name())))
 }
 
 /// Returns which faults this target supports on this cluster, and which it does not. To find out, the function may
@@ -134,4 +139,60 @@ fn left_out(refusals: &[Refusal], target: &str) -> Option<String> {
             names.join(", ")
         )
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use kit::{
+        Caveat,
+        caveat::{CRASHES, DEPOSING, FAILURES, HARDSHIPS, Limits, POWER_FAILURES, STOPS},
+    };
+
+    use super::*;
+    use crate::registry;
+
+    #[test]
+    fn each_kind_of_fault_is_in_its_groups() {
+        use Kind::*;
+        let groups = [
+            POWER_FAILURES,
+            CRASHES,
+            STOPS,
+            DEPOSING,
+            HARDSHIPS,
+            FAILURES,
+        ];
+        for kind in Kind::ALL {
+            let own: &[_] = match kind {
+                Power | LoseUnsynced => &[POWER_FAILURES, CRASHES, FAILURES],
+                Kill | CrashLoop => &[CRASHES, FAILURES],
+                Terminate | RollingRestart => &[STOPS, FAILURES],
+                Partition | Packets | Wan | Pause | Freeze | Cpu => &[DEPOSING, FAILURES],
+                Memory | Disk => &[DEPOSING, HARDSHIPS, FAILURES],
+                Descriptors | Fill | ReadOnly | Corrupt => &[HARDSHIPS, FAILURES],
+                Upgrade | Membership | WrongClock => &[FAILURES],
+                MoveLeader | Maintenance => &[],
+            };
+            let listing = groups.into_iter().filter(|it| it.contains(&kind.word()));
+            assert_eq!(Vec::from_iter(listing), own, "{kind}");
+        }
+        assert!(groups.concat().iter().all(|it| it.parse::<Kind>().is_ok()));
+    }
+
+    #[test]
+    fn the_caveats_of_all_targets_name_real_faults_and_a_misspelt_one_is_refused() {
+        let mut tried = 0;
+        for (target, nodes) in registry::all().flat_map(|it| [(it, 1), (it, 3)]) {
+            if let Some(Ok(service)) =
+                target.service(&target.default_options(), registry::placeholders(nodes))
+            {
+                misspelt(&service).unwrap();
+                let wrong =
+                    service.explaining(Caveat::new("lag").when(&["partiton"], Limits::RECENT));
+                assert!(misspelt(&wrong).unwrap_err().message.contains("partiton"));
+                tried += 1;
+            }
+        }
+        assert!(tried > 0);
+    }
 }

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use checkers::caveat::{CRASHES, STOPS};
 use history::Nanos;
 
 use super::{
@@ -20,17 +21,10 @@ const AS_AT_FIRST: usize = 8;
 const WIDTH: usize = 300;
 
 /// The kinds of fault after which a server is started again.
-const RESTARTING: [&str; 10] = [
-    "kill",
-    "crash-loop",
-    "lose-unsynced",
-    "power",
-    "terminate",
-    "rolling-restart",
-    "upgrade",
-    "membership",
-    "corrupt",
-    "disk",
+const RESTARTING: [&[&str]; 3] = [
+    CRASHES,
+    STOPS,
+    &["upgrade", "membership", "corrupt", "disk"],
 ];
 
 /// The telling lines of a restart.
@@ -74,7 +68,8 @@ pub(super) fn select(
     let starts = Vec::from_iter((0..lines.len()).filter(|at| raw[*at].starts_with(MARK)));
     let faults = report.faults.iter().rev().map(|fault| &fault.span);
     let faults = faults.filter(|fault| {
-        fault.nodes.iter().any(|it| it == node) && RESTARTING.contains(&fault.kind.as_str())
+        fault.nodes.iter().any(|it| it == node)
+            && RESTARTING.iter().any(|it| it.contains(&&*fault.kind))
     });
     let each = report.findings.iter().take(MAX_FINDINGS).filter_map(|view| {
         let until = view.finding.until;

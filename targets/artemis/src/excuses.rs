@@ -1,29 +1,19 @@
 //! The exits and outages that belong to the design of Artemis, for a given number of brokers.
 
 use control::{Excuse, Excused};
-use kit::caveat::CRASHES;
+use kit::caveat::{CRASHES, DEPOSING, STOPS};
 
 use crate::{Options, health::NEITHER};
 
-/// The kinds of fault that stop a broker in an orderly way.
-pub(crate) const STOPS: &[&str] = &["terminate", "rolling-restart"];
-/// The kinds of fault that can make a broker that runs look dead to the others.
-pub(crate) const SILENCES: &[&str] = &[
-    "partition",
-    "packets",
-    "wan",
-    "pause",
-    "freeze",
-    "cpu",
-    "memory",
-    "disk",
-    "descriptors",
-];
+/// Returns the kinds of fault that can make a broker that runs look dead to the others.
+pub(crate) fn silences() -> Vec<&'static str> {
+    [DEPOSING, &["descriptors"]].concat()
+}
 
 /// Returns the excuses for this many brokers.
 pub(crate) fn all(options: &Options, brokers: usize) -> Vec<Excuse> {
     let exit = |says: &str, why: &str| Excuse::new(Excused::Exit, why).saying(says);
-    let after_a_failure = |excuse: Excuse| excuse.after(CRASHES).after(STOPS).after(SILENCES);
+    let after_a_failure = |excuse: Excuse| excuse.after(CRASHES).after(STOPS).after(&silences());
     let stuck = exit(
         "AMQ224079",
         "a broker's critical analyzer ends the process if a component does not respond for two minutes",

@@ -5,17 +5,13 @@ use std::{sync::Arc, time::Duration};
 use control::{Node, System};
 use kit::{
     AsClient, Attached, Caveat, Servers, Service,
-    caveat::{CRASHES, LOSS, Limits, POWER_FAILURES},
+    caveat::{CRASHES, LOSS, Limits, POWER_FAILURES, STOPS},
 };
 use workloads::Queues;
 
 use crate::{
-    Artemis, Options,
-    attached::RunningServers,
-    client::Clients,
-    connection::Access,
-    excuses::{SILENCES, STOPS},
-    settings,
+    Artemis, Options, attached::RunningServers, client::Clients, connection::Access,
+    excuses::silences, settings,
 };
 
 /// The time within which a client must connect. A client may have to try both brokers of a pair.
@@ -128,9 +124,9 @@ fn caveats(options: &Options, brokers: usize) -> Vec<Caveat> {
     let loss = |text: &str| Caveat::new(text).explains(LOSS);
     let mut caveats = Vec::new();
     if !options.durable {
-        let failovers = if brokers > 1 { SILENCES } else { &[] };
+        let failovers = if brokers > 1 { silences() } else { Vec::new() };
         caveats.push(loss(NOT_DURABLE).when(
-            &[CRASHES, STOPS, failovers].concat(),
+            &[CRASHES, STOPS, &failovers].concat(),
             Limits::NONE.grace(30),
         ));
     }
@@ -161,7 +157,7 @@ fn caveats(options: &Options, brokers: usize) -> Vec<Caveat> {
     } else {
         Limits::NONE
     };
-    caveats.push(loss(cut_off).when(SILENCES, limits));
+    caveats.push(loss(cut_off).when(&silences(), limits));
     caveats
 }
 

@@ -2,27 +2,14 @@
 
 use kit::{
     Caveat,
-    caveat::{CRASHES, LOSS, Limits, OUTAGE, POWER_FAILURES, STALENESS},
+    caveat::{CRASHES, HARDSHIPS, LOSS, Limits, OUTAGE, POWER_FAILURES, STALENESS, STOPS},
 };
 
-/// The kinds of fault that can end a primary, so that it starts again or is replaced.
-pub(crate) const RESTARTS: &[&str] = &[
-    "kill",
-    "crash-loop",
-    "lose-unsynced",
-    "power",
-    "terminate",
-    "rolling-restart",
-    "upgrade",
-    "move-leader",
-    "maintenance",
-    "memory",
-    "descriptors",
-    "corrupt",
-    "read-only",
-    "disk",
-    "fill",
-];
+/// Returns the kinds of fault that can end a primary, so that it starts again or is replaced.
+pub(crate) fn restarts() -> Vec<&'static str> {
+    let chores = &["upgrade", "move-leader", "maintenance"];
+    [CRASHES, STOPS, chores, HARDSHIPS].concat()
+}
 
 /// Returns the caveat for commits that wait for no standby. `failovers` are the kinds of fault after which a standby may take over.
 pub(crate) fn asynchronous(failovers: &[&str]) -> Caveat {

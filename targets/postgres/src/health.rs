@@ -3,7 +3,7 @@
 
 use control::{Cluster, Command, Error, Excuse, Excused, Illness, Node, RemoteExt as _};
 
-use crate::{caveats::RESTARTS, system::Position};
+use crate::{caveats::restarts, system::Position};
 
 /// The node that keeps a cluster from being healthy, and the reason.
 pub(crate) type Unhealthy = (Node, String);
@@ -125,7 +125,7 @@ pub(crate) fn excuses(nodes: usize) -> Vec<Excuse> {
     if nodes > 2 {
         let why = "a standby that has more of the log than the standby that took over must be rewound or copied anew";
         let forked = "forked off current database system timeline|is not (in|a child of) this server's history";
-        let excuse = |covers| Excuse::new(covers, why).after(RESTARTS).saying(forked);
+        let excuse = |covers| Excuse::new(covers, why).after(&restarts()).saying(forked);
         all.extend([Excused::Exit, Excused::Outage].map(excuse));
     }
     all

@@ -100,9 +100,9 @@ impl kit::Product for Product {
         let access = Arc::clone(&postgres.access);
         let mut known = settings.undurable();
         if replicated {
-            let failovers = match options.failover {
-                true => caveats::RESTARTS,
-                false => &["move-leader"],
+            let failovers = &match options.failover {
+                true => caveats::restarts(),
+                false => vec!["move-leader"],
             };
             let asynchronous = options.replication == Replication::Asynchronous
                 && settings.get("synchronous_standby_names").is_none();

@@ -134,7 +134,7 @@ impl Settings {
             // Whatever manages these servers may replace the primary after any kind of fault.
             all.push(match self.are_asynchronous() {
                 true => caveats::asynchronous(&["*"]),
-                false => caveats::unacknowledged(caveats::RESTARTS),
+                false => caveats::unacknowledged(&caveats::restarts()),
             });
         }
         all
@@ -176,7 +176,7 @@ mod tests {
         }
         assert_eq!(
             of("on", "*", true),
-            [caveats::unacknowledged(caveats::RESTARTS)]
+            [caveats::unacknowledged(&caveats::restarts())]
         );
         assert_eq!(of("local", "*", true), [caveats::asynchronous(&["*"])]);
         assert_eq!(of("on", "", true), [caveats::asynchronous(&["*"])]);

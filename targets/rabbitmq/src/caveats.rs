@@ -9,7 +9,7 @@ use kit::{
 
 use crate::{Options, PartitionHandling, Queues, expressions::SPLIT};
 
-/// The kinds of fault that can make running nodes take each other for dead.
+/// The kinds of fault that can make running nodes take each other for dead: those of `DEPOSING` that can silence a node, and not only slow it.
 const SPLITTING: &[&str] = &["partition", "packets", "pause", "freeze"];
 /// The findings of the workloads `queue` and `consumers` for a loss. The workload `log` has other findings, and does not use `Options::queues`.
 const LOST_MESSAGE: &[&str] = &["lost-message", "not-redelivered"];

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use kit::{
     Caveat, Excuse, Excused, Node,
-    caveat::{CRASHES, FAILURES, LOSS, Limits, POWER_FAILURES, STALENESS},
+    caveat::{CRASHES, FAILURES, LOSS, Limits, POWER_FAILURES, STALENESS, STOPS},
 };
 use redis::cmd;
 
@@ -16,8 +16,6 @@ use crate::{
 
 /// The time within which a server that other people run must report its settings.
 const ANSWER: Duration = Duration::from_secs(2);
-/// The kinds of fault that can end a process, apart from [`CRASHES`].
-const RESTARTS: &[&str] = &["terminate", "rolling-restart", "upgrade", "corrupt"];
 
 /// The settings of a group of servers. If the servers differ, each field describes the weakest server.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -117,7 +115,7 @@ impl Settings {
             ),
             Flush::Lazy => all.push(
                 total_loss("without `appendonly`, a server that ends loses the changes since its last snapshot, as Redis documents")
-                    .when(&[CRASHES, RESTARTS].concat(), Limits::UNTIL_HEALED),
+                    .when(&[CRASHES, STOPS, &["upgrade", "corrupt"]].concat(), Limits::UNTIL_HEALED),
             ),
         }
         if self.replicated {

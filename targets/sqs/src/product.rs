@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use control::{Node, System};
 use kit::{
     AsClient, Attached, Caveat, Servers, Service,
-    caveat::{CRASHES, LOSS, Limits, POWER_FAILURES},
+    caveat::{CRASHES, LOSS, Limits, POWER_FAILURES, STOPS},
 };
 use workloads::Queues as Workload;
 
@@ -22,9 +22,6 @@ const CONNECTS: Duration = Duration::from_secs(3);
 /// to a FIFO queue.
 const RESTORED: &str = "ElasticMQ 1.7.1 does not keep the order of a FIFO queue when it restarts: a message that was in flight \
                         is delivered after later ones";
-
-/// The kinds of fault that stop the server in an orderly way.
-const STOPS: &[&str] = &["terminate", "rolling-restart"];
 
 /// The target `sqs`.
 #[derive(Debug)]
