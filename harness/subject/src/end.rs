@@ -3,18 +3,41 @@
 use std::time::Instant;
 
 use checkers::{
-    Caveat, Check, Finding, Verdict,
+    Caveat, Check, Checker, Finding, Verdict,
     caveat::Scene,
     convergence::{Convergence, without_final_reads},
     durability::{Durability, Ending},
 };
 use history::{Codec, History};
 use reports::{RunMeta, Window};
+use workloads::Workload;
 
 use crate::{
     clients::FinalReads,
     judge::{Looks, timed},
 };
+
+/// The checks of a workload that judge only runs.
+pub(crate) struct OfRuns<O: Codec> {
+    durability: Option<Durability<O>>,
+    checkers: Vec<Box<dyn Checker<O>>>,
+}
+
+impl<O: Codec> OfRuns<O> {
+    pub(crate) fn of<W: Workload<Op = O>>(expect: &str) -> Self {
+        Self {
+            durability: W::durability(expect),
+            checkers: W::checkers_of_runs(expect),
+        }
+    }
+
+    pub(crate) fn none() -> Self {
+        Self {
+            durability: None,
+            checkers: Vec::new(),
+        }
+    }
+}
 
 /// The end of a run.
 pub(crate) struct End<'a, O: Codec> {
@@ -39,7 +62,7 @@ fn findings(checks: &[Check]) -> impl Iterator<Item = &Finding> {
 impl<O: Codec> End<'_, O> {
     /// Adds to the workload's `checks` those that have something to say. If the run did not finish its final reads, withdraws the
     /// findings that need them instead.
-    pub(crate) fn judge(&self, checks: &mut Vec<Check>) {
+    pub(crate) fn judge(&self, of_runs: OfRuns<O>, checks: &mut Vec<Check>) {
         let Self {
             history,
             looks,
@@ -51,15 +74,16 @@ impl<O: Codec> End<'_, O> {
         if rules.is_none() && !(meta.imported && meta.interrupted) {
             return;
         }
-        let of_runs = rules
-            .into_iter()
-            .flat_map(|_| (looks.of_runs)(&meta.expectation));
-        let mut more =
-            Vec::from_iter(of_runs.map(|checker| timed(&*checker, history, scene.budget)));
+        let checkers = of_runs.checkers.iter().filter(|_| rules.is_some());
+        let mut more = Vec::from_iter(checkers.map(|it| timed(&**it, history, scene.budget)));
         if let (Some(rules), Some(reads), false) =
             (rules, meta.phases.final_reads, meta.interrupted)
         {
-            more.extend(self.durability(rules, reads, checks));
+            let is_needed = |it: &Durability<O>| {
+                rules.awaits_writes && !findings(checks).any(|found| it.is_covered_by(found))
+            };
+            let durability = of_runs.durability.filter(is_needed);
+            more.extend(durability.map(|it| self.durability(it, rules, reads)));
             more.extend(looks.holds.map(|holds| {
                 let convergence = Convergence::new(holds, reads.from, rules.patience())
                     .except(self.may_differ.to_vec())
@@ -78,11 +102,7 @@ impl<O: Codec> End<'_, O> {
         checks.extend(more);
     }
 
-    fn durability(&self, rules: FinalReads, reads: Window, others: &[Check]) -> Option<Check> {
-        let durability = (self.looks.durability)(&self.meta.expectation)?;
-        if !rules.awaits_writes || findings(others).any(|it| durability.is_covered_by(it)) {
-            return None;
-        }
+    fn durability(&self, durability: Durability<O>, rules: FinalReads, reads: Window) -> Check {
         let allows = |finding: &Finding| {
             let caveat = self
                 .caveats
@@ -93,7 +113,7 @@ impl<O: Codec> End<'_, O> {
         let mut ending = Ending::new(reads.from..=reads.until, rules.patience());
         (ending.excused, ending.allows) = (self.may_differ, &allows);
         let began = Instant::now();
-        Some(Check {
+        Check {
             name: Durability::<O>::NAME.to_owned(),
             decides: Durability::<O>::DECIDES.to_owned(),
             verdict: match self.recorded {
@@ -101,6 +121,6 @@ impl<O: Codec> End<'_, O> {
                 None => durability.check(self.history, &ending),
             },
             took: began.elapsed(),
-        })
+        }
     }
 }

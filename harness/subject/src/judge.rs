@@ -7,7 +7,6 @@ use checkers::{
     Budget, Check, Checker, Coverage, OF_EVERY_RUN, Stats, Verdict,
     cap::{Cap, Use},
     convergence::Holds,
-    durability::Durability,
     health::Intact,
 };
 use history::{Codec, History, Operation, fault::FaultSpan};
@@ -16,7 +15,7 @@ use reports::{FindingView, MAX_MESSAGES, NodeLog, Passage, Report, RunMeta, Summ
 use crate::{
     Ask,
     clients::FinalReads,
-    end::End,
+    end::{End, OfRuns},
     health,
     health::Health,
     long,
@@ -48,8 +47,6 @@ pub struct Circumstances {
     pub focus: Option<u64>,
 }
 
-type Checkers<O> = Vec<Box<dyn Checker<O>>>;
-
 /// Facts about the calls of a workload, for the checkers that apply to every run.
 pub struct Looks<O: Operation> {
     /// Returns true if a call is a read. It is a plain function, because it runs for millions of calls.
@@ -64,10 +61,6 @@ pub struct Looks<O: Operation> {
     pub back: bool,
     /// Returns the state that a read has shown; `None` if the answers of the nodes are not compared.
     pub holds: Option<Holds<O>>,
-    /// Returns the check that the final reads show every write, for an expected level.
-    pub durability: fn(&str) -> Option<Durability<O>>,
-    /// Returns the checkers that judge only runs, for an expected level.
-    pub of_runs: fn(&str) -> Checkers<O>,
     /// Returns the codes of the findings that need final reads, for an expected level.
     pub needs_final_reads: fn(&str) -> &'static [&'static str],
     /// The rules of the final reads; `None` if the history does not come from a run that asks every node.
@@ -112,6 +105,17 @@ pub fn judge<O: Codec>(
     history: &History<O>,
     checkers: &[Box<dyn Checker<O>>],
     looks: Looks<O>,
+    ask: &Ask,
+    long: Option<Long<O>>,
+) -> Report {
+    judge_with(history, checkers, (looks, OfRuns::none()), ask, long)
+}
+
+/// Does the same as [`judge`], and applies the further checks of a workload if the history is that of a run.
+pub(crate) fn judge_with<O: Codec>(
+    history: &History<O>,
+    checkers: &[Box<dyn Checker<O>>],
+    (looks, of_runs): (Looks<O>, OfRuns<O>),
     ask: &Ask,
     long: Option<Long<O>>,
 ) -> Report {
@@ -242,7 +246,7 @@ pub fn judge<O: Codec>(
                 caveats: health.caveats(),
                 recorded: long.and_then(|long| long.durability.as_ref()),
             };
-            end.judge(&mut checks);
+            end.judge(of_runs, &mut checks);
             for check in &mut checks {
                 add_messages(&mut check.verdict, &messages, &faults);
             }

@@ -22,6 +22,7 @@ use workloads::{
 use super::{Ask, long};
 use crate::{
     clients::FinalReads,
+    end::OfRuns,
     exit::Failure,
     judge,
     judge::{About, Looks},
@@ -93,7 +94,13 @@ pub(crate) fn in_stretches<W: Workload>(path: &Path, ask: &Ask) -> InStretches {
     let Some((read, long)) = long::read::<W>(path, ask, looks)? else {
         return Ok(None);
     };
-    let report = judge::judge(&read.history, &[], looks, ask, Some(long));
+    let report = judge::judge_with(
+        &read.history,
+        &[],
+        (looks, (by.of_runs)(ask.expect)),
+        ask,
+        Some(long),
+    );
     Ok(Some((Box::new(Opened { read, by, looks }), report)))
 }
 
@@ -107,6 +114,7 @@ fn parts<W: Workload>(is_model: bool) -> (By<W::Op>, Looks<W::Op>) {
         judge: W::JUDGE,
         checkers: Some(W::checkers),
         alone: W::alone,
+        of_runs: OfRuns::of::<W>,
     };
     let looks = Looks {
         is_read: W::is_read,
@@ -115,8 +123,6 @@ fn parts<W: Workload>(is_model: bool) -> (By<W::Op>, Looks<W::Op>) {
         shows: if is_model { |_| true } else { W::shows },
         back: W::READS_BACK,
         holds: W::HOLDS,
-        durability: W::durability,
-        of_runs: W::checkers_of_runs,
         needs_final_reads: W::needs_final_reads,
         final_reads: None,
         each: !is_model,
@@ -135,6 +141,7 @@ pub(crate) fn linearizable<O: Codec>(
         judge: Some(judge),
         checkers: None,
         alone: |_, part, _| (part, None),
+        of_runs: |_| OfRuns::none(),
     };
     let looks = Looks {
         is_read: |_| true,
@@ -143,8 +150,6 @@ pub(crate) fn linearizable<O: Codec>(
         shows: |_| true,
         back: true,
         holds: None,
-        durability: |_| None,
-        of_runs: |_| Vec::new(),
         needs_final_reads: |_| &[],
         final_reads: None,
         each: false,
@@ -188,6 +193,8 @@ struct By<O: Codec> {
     checkers: Option<MakesChecks<O>>,
     /// The function that makes an excerpt of the history self-contained.
     alone: StandsAlone<O>,
+    /// The constructor of the checks that judge only runs.
+    of_runs: fn(&str) -> OfRuns<O>,
 }
 
 impl<O: Codec> Clone for By<O> {
@@ -232,10 +239,10 @@ impl<O: Codec> Opened<O> {
 impl<O: Codec> Typed for Opened<O> {
     fn judge(&self, ask: &Ask) -> Result<Report, Failure> {
         let checks = self.checks(ask)?;
-        Ok(judge::judge(
+        Ok(judge::judge_with(
             &self.read.history,
             &checks,
-            self.looks,
+            (self.looks, (self.by.of_runs)(ask.expect)),
             ask,
             None,
         ))

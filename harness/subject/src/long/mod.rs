@@ -113,7 +113,14 @@ pub(super) fn read<W: Workload>(
     looks: Looks<W::Op>,
 ) -> Result<Option<Surveyed<W::Op>>, Failure> {
     match sifting::<W>(ask.expect, Nodes::new(&ask.circumstances.meta.nodes)) {
-        Some(fresh) => survey(path, ask, looks, fresh, checkers::<W>),
+        Some(fresh) => survey(
+            path,
+            ask,
+            looks,
+            fresh,
+            checkers::<W>,
+            W::durability(ask.expect),
+        ),
         None => Ok(None),
     }
 }
@@ -126,6 +133,7 @@ fn survey<O: Codec>(
     looks: Looks<O>,
     mut sifting: Sifting<O>,
     checkers: Checkers<O>,
+    durability: Option<Durability<O>>,
 ) -> Result<Option<Surveyed<O>>, Failure> {
     let circumstances = &ask.circumstances;
     let dir = path.parent().unwrap_or(path);
@@ -150,6 +158,7 @@ fn survey<O: Codec>(
         &nodes,
         looks,
         (!is_judged).then_some(&mut sifting),
+        durability,
     );
     let (nodes, told) = flow(path, &nodes, &mut survey)?;
     let found = survey.finish(&nodes);

@@ -80,6 +80,7 @@ impl<'a, O: Codec> Survey<'a, O> {
         nodes: &Nodes,
         looks: Looks<O>,
         sifting: Option<&'a mut Sifting<O>>,
+        durability: Option<Durability<O>>,
     ) -> Self {
         let findings =
             circumstances
@@ -98,7 +99,7 @@ impl<'a, O: Codec> Survey<'a, O> {
                 .flat_map(|finding| finding.witness.iter().copied())
                 .collect(),
             overview: Overview::new(&circumstances.meta, nodes, &circumstances.faults),
-            durability: (looks.durability)(&circumstances.meta.expectation),
+            durability,
             picked: Vec::new(),
             kept: Vec::new(),
             opening: Vec::new(),
