@@ -28,13 +28,15 @@ fn container(job: &str) -> Value {
     job.expect("a job of this name")["spec"]["template"]["spec"]["containers"][0].clone()
 }
 
-/// Returns a command that does what the container does, in the folder `volume`.
-fn pod(container: &Value, volume: &Path) -> Command {
+/// Returns a command that does what the container does, in the folder `volume`. The ConfigMap has this `seed`. A script that
+/// would wait exits with 99 instead.
+fn pod(container: &Value, volume: &Path, seed: &str) -> Command {
     let text = |value: &Value| value.as_str().expect("text").to_owned();
     let words = container["command"].as_sequence().expect("a list");
     let words: Vec<String> = words
         .iter()
         .map(|word| text(word).replace("/config/", "../"))
+        .map(|word| word.replace("sleep 5", "exit 99"))
         .collect();
     let ours = Path::new(env!("CARGO_BIN_EXE_schism")).parent();
     let path = std::env::var("PATH").expect("PATH is set");
@@ -44,7 +46,11 @@ fn pod(container: &Value, volume: &Path) -> Command {
         format!("{}:{path}", ours.expect("a folder").display()),
     );
     for variable in container["env"].as_sequence().expect("a list") {
-        command.env(text(&variable["name"]), text(&variable["value"]));
+        let value = match variable["valueFrom"]["configMapKeyRef"]["key"].as_str() {
+            Some("seed") => seed.to_owned(),
+            _ => text(&variable["value"]),
+        };
+        command.env(text(&variable["name"]), value);
     }
     command
 }
@@ -58,14 +64,15 @@ fn pods_of_kubernetes_run_each_case_once_and_their_runs_are_merged() {
     std::fs::create_dir(&volume).expect("the folder is created");
     let shard = container("schism-shards");
     for pod_of in 0..4 {
-        let mut pod = pod(&shard, &volume);
+        let mut pod = pod(&shard, &volume, "1");
         pod.env("JOB_COMPLETION_INDEX", pod_of.to_string());
         crate::support::ended(pod.output().expect("the shell starts")).code(0);
     }
-    let ended = pod(&container("schism-merge"), &volume)
-        .output()
-        .expect("the shell starts");
-    assert_eq!(ended.status.code(), Some(0), "{ended:?}");
+    // The merge of the next night waits for its own shards.
+    for (seed, code) in [("1", 0), ("2", 99)] {
+        let output = pod(&container("schism-merge"), &volume, seed).output();
+        crate::support::ended(output.expect("the shell starts")).code(code);
+    }
     let runs = index(&shell, "volume/runs");
     assert_eq!(runs.len(), 6, "{runs:?}");
     let mut seeds: Vec<_> = runs.iter().map(|run| &run.2).collect();
