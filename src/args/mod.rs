@@ -169,7 +169,7 @@ pub(crate) enum Command {
     },
     /// Print a manual page, or write all of them to a folder.
     Man(ManArgs),
-    /// Print the JSON Schema of schism's machine-readable output: events, verdict, finding, index, suite.
+    /// Print the JSON Schema of schism's machine-readable output: events, verdict, finding, index, suite, hunt.
     Schema(SchemaArgs),
     /// Runs a helper on a node. Only schism calls it.
     #[command(hide = true)]

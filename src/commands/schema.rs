@@ -5,9 +5,10 @@ use subject::exit::{Exit, Failure};
 use crate::{args::SchemaArgs, output::terminal::Terminal};
 
 /// The name and the text of each schema. A test checks that real output matches the schemas.
-const SCHEMAS: [(&str, &str); 5] = [
+const SCHEMAS: [(&str, &str); 6] = [
     ("events", include_str!("../schemas/events.json")),
     ("finding", include_str!("../schemas/finding.json")),
+    ("hunt", include_str!("../schemas/hunt.json")),
     ("index", include_str!("../schemas/index.json")),
     ("suite", include_str!("../schemas/suite.json")),
     ("verdict", include_str!("../schemas/verdict.json")),

@@ -216,7 +216,7 @@ fn config_origins_man_pages_schemas_and_completions_work() {
     shell
         .schism(&["schema", "nonsense"])
         .code(2)
-        .says("events, finding, index, suite, verdict");
+        .says("events, finding, hunt, index, suite, verdict");
     for name in ["bash", "zsh", "fish", "powershell", "elvish"] {
         shell.schism(&["completions", name]).code(0).says("schism");
     }

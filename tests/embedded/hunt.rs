@@ -15,11 +15,16 @@ faults: none
 run: { time: 3s, rate: 1000/s, concurrency: 2n }
 ";
 
+/// Returns the events of a hunt, each of which must conform to `schism schema hunt`.
 fn events(ended: &Ended) -> Vec<Value> {
-    let lines = ended.out.lines();
-    lines
-        .map(|line| serde_json::from_str(line).expect("JSON"))
-        .collect()
+    let parse = |text: &str| serde_json::from_str::<Value>(text).expect("JSON");
+    let schema = parse(&Shell::new().schism(&["schema", "hunt"]).code(0).out);
+    let events = Vec::from_iter(ended.out.lines().map(parse));
+    for event in &events {
+        let found = support::schemas::violations(&schema, event, "");
+        assert!(found.is_empty(), "{found:?}\n{event}");
+    }
+    events
 }
 
 #[test]

@@ -116,6 +116,54 @@ const TERMS: &[(&str, &str)] = &[
         "space",
         "a name that keeps the data of a run apart from other data in the same system",
     ),
+    (
+        "hunt",
+        "a search for bugs: many runs with drawn setups, workloads and faults, whose findings are grouped and tried again",
+    ),
+    (
+        "moment",
+        "something that a node does, such as a file operation or a line in its log, at which a fault can be aimed",
+    ),
+    (
+        "strike",
+        "a verified fault in a hunt or a search, whether it was aimed at a moment or not",
+    ),
+    (
+        "episode",
+        "one round of a search at moments: a few faults, their healing, and the wait until the system is healthy",
+    ),
+    (
+        "chore",
+        "an operator's task, such as a compaction, which the fault `maintenance` runs",
+    ),
+    (
+        "excuse",
+        "a reason why a node may stop or stay down, such as a verified fault of its disk; the failure is then only a warning",
+    ),
+    (
+        "caveat",
+        "documented behaviour of a system that explains a finding; the run still fails, but a hunt does not count a bug",
+    ),
+    (
+        "lead",
+        "a suspicious line, such as a panic, in the log of a process that kept running; it fails a run only with `run.fail_on_leads`",
+    ),
+    (
+        "story",
+        "a schedule without steady load: it makes one step, waits until the cluster has settled, and reads all data",
+    ),
+    (
+        "sweep",
+        "a schedule without faults, which runs the workload on one server for each combination of the clients' options",
+    ),
+    (
+        "digest",
+        "a summary of one node's own copy of the data, which is compared with those of its peers after the final reads",
+    ),
+    (
+        "sieve",
+        "the part of a long run that judges the calls in stretches, and leaves only its suspects to the checkers",
+    ),
 ];
 
 /// Returns all meanings of a word that is not a code. Upper-case and lower-case letters count as the same, and so do spaces,

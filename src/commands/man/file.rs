@@ -125,6 +125,11 @@ const WITHOUT_DEFAULT: &[(&str, &str)] = &[
         "time that every limit on the hosts gets in addition; default: it follows the measured round trip",
     ),
     (
+        "schedule.sweep",
+        "values of the clients' options; the workload runs on one server, without faults, once for each combination: \
+         { writes: [upsert, read-then-update] }",
+    ),
+    (
         "fault_sets",
         "named sets of faults, for use in cases: { rough: [partition, kill] }",
     ),
@@ -309,6 +314,7 @@ mod tests {
         let page = page();
         for said in [
             ".TH schism.yaml 5",
+            "schedule.sweep",
             "run.settle",
             "how long the cluster may take to recover",
         ] {
