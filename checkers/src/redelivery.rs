@@ -2,10 +2,11 @@
 //!
 //! A queue looks empty while a message waits for its next delivery. So a message counts as gone only if nobody tried to acknowledge it,
 //! its last consumer has given it back or given up its connection, and fetches then found the queue empty for
-//! [`Redelivery::PATIENCE`]. A fetch without an answer may have taken the message, so that time then begins anew.
+//! [`Redelivery::PATIENCE`]. A fetch that was sent and failed may have taken the message, so none may fall into that time.
 //!
 //! The checker is **sound** if the system delivers again within that time. It is **incomplete**: an acknowledgement of unknown outcome
-//! settles its message, and deliveries after an acknowledgement are only counted. It takes O(n log n) time.
+//! settles its message. Deliveries after an acknowledgement are only counted, unless the checker is told that acknowledgements are
+//! final. It takes O(n log n) time.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -23,11 +24,35 @@ use crate::{
 /// A checker of queues whose consumers acknowledge.
 #[derive(Debug, Clone, Copy, Default)]
 #[non_exhaustive]
-pub struct Redelivery;
+pub struct Redelivery {
+    acks: Acks,
+}
+
+/// What an acknowledgement that succeeded excludes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Acks {
+    #[default]
+    Unconfirmed,
+    Final,
+    FinalWithPrefetch,
+}
 
 impl Redelivery {
     /// The time within which a message must come again. It exceeds the 30 s after which NATS and Kafka do so by default.
     pub const PATIENCE: Duration = Duration::from_secs(40);
+
+    /// Returns the checker for servers that confirm acknowledgements: no fetch that begins after one is given its message.
+    pub fn final_acks() -> Self {
+        Self { acks: Acks::Final }
+    }
+
+    /// Like [`final_acks`](Self::final_acks), for clients that may hand out what they received before the fetch. It judges only
+    /// connections whose first fetch from the queue began after the acknowledgement.
+    pub fn final_acks_with_prefetch() -> Self {
+        Self {
+            acks: Acks::FinalWithPrefetch,
+        }
+    }
 }
 
 /// The longest pause between the fetches that show a queue to be empty.
@@ -39,16 +64,19 @@ struct Message {
     published: Option<usize>,
     /// The first publish that may have taken effect.
     sent: Option<usize>,
+    /// The number of such publishes.
+    copies: u32,
     deliveries: Vec<usize>,
     /// The calls that gave it back.
     returns: Vec<usize>,
     /// Whether a consumer may have acknowledged it.
     is_settled: bool,
-    /// The first acknowledgement that succeeded.
+    /// The acknowledgement that succeeded first.
     acked: Option<usize>,
 }
 
-/// The fetches that found a queue empty at the end.
+/// A series of fetches that found a queue empty.
+#[derive(Clone, Copy)]
 struct Quiet {
     /// The time from which on no consumer can have been given a message.
     from: Nanos,
@@ -61,17 +89,37 @@ impl Checker<Deliveries> for Redelivery {
     }
 
     fn decides(&self) -> String {
-        "every accepted message is delivered until a consumer acknowledges it, and nothing else is delivered".to_owned()
+        let then = match self.acks {
+            Acks::Unconfirmed => "",
+            Acks::Final => " but not afterwards,",
+            Acks::FinalWithPrefetch => " but not to a consumer that connects afterwards,",
+        };
+        format!(
+            "every accepted message is delivered until a consumer acknowledges it,{then} and nothing else is delivered"
+        )
     }
 
     fn limits(&self) -> &'static str {
-        "sound if a message comes again within 40 s; incomplete: deliveries after an acknowledgement are only counted"
+        match self.acks {
+            Acks::Unconfirmed => {
+                "sound if a message comes again within 40 s; incomplete: deliveries after an acknowledgement are only counted"
+            }
+            _ => {
+                "sound if a message comes again within 40 s; incomplete: after an acknowledgement of unknown outcome, it may come or not"
+            }
+        }
     }
 
     fn check(&self, history: &History<Deliveries>, _: Budget) -> Verdict {
         let (spans, words) = (history.spans(), Words(history));
         let mut messages: BTreeMap<(&Key, i64), Message> = BTreeMap::new();
         let mut quiet: BTreeMap<&Key, Quiet> = BTreeMap::new();
+        // For each queue, the latest series since its last delivery that lasted long enough.
+        let mut long: BTreeMap<&Key, Quiet> = BTreeMap::new();
+        // The first fetch from each queue on each connection of a process.
+        let mut firsts: BTreeMap<(Process, usize, &Key), usize> = BTreeMap::new();
+        // For a fetch, the earliest call during which the client may have received its messages.
+        let mut asked = Vec::from_iter(0..spans.len());
         // For each queue, the time until which fetches without an answer may have taken messages.
         let mut taken: BTreeMap<&Key, Nanos> = BTreeMap::new();
         // For each process, the calls with which it lost its connection.
@@ -82,16 +130,27 @@ impl Checker<Deliveries> for Redelivery {
                 Outcome::Info(_) => true,
                 Outcome::Ok(_) => span.call == DeliveryCall::Reconnect,
             };
-            partings
-                .entry(span.process)
-                .or_default()
-                .extend(has_parted.then_some(at));
+            let parted = partings.entry(span.process).or_default();
+            if let (DeliveryCall::Fetch(queue, _), Acks::FinalWithPrefetch) =
+                (&span.call, self.acks)
+            {
+                asked[at] = *firsts
+                    .entry((span.process, parted.len(), queue))
+                    .or_insert(at);
+            }
+            parted.extend(has_parted.then_some(at));
             match (&span.call, &span.outcome) {
                 (DeliveryCall::Publish(queue, value), outcome) => {
                     let Message {
-                        published, sent, ..
+                        published,
+                        sent,
+                        copies,
+                        ..
                     } = messages.entry((queue, *value)).or_default();
-                    *sent = sent.or((!matches!(outcome, Outcome::Fail(_))).then_some(at));
+                    if !matches!(outcome, Outcome::Fail(_)) {
+                        sent.get_or_insert(at);
+                        *copies += 1;
+                    }
                     if published
                         .is_none_or(|first| matches!(spans[first].outcome, Outcome::Fail(_)))
                         || matches!(outcome, Outcome::Ok(_))
@@ -107,7 +166,12 @@ impl Checker<Deliveries> for Redelivery {
                         .map_or(span.start, |it| it.from);
                     let from = from.max(taken.get(queue).copied().unwrap_or_default());
                     quiet.insert(queue, Quiet { from, last: at });
+                    if span.start.since(from) >= Self::PATIENCE {
+                        long.insert(queue, quiet[queue]);
+                    }
                 }
+                // Without a connection, nothing was sent.
+                (DeliveryCall::Fetch(..), Outcome::Fail(_)) if has_parted => {}
                 // Clients also record a lost answer as a failure, because the messages come again.
                 (DeliveryCall::Fetch(queue, _), Outcome::Fail(_) | Outcome::Info(_)) => {
                     let until = taken.entry(queue).or_default();
@@ -115,6 +179,7 @@ impl Checker<Deliveries> for Redelivery {
                 }
                 (DeliveryCall::Fetch(queue, _), Outcome::Ok(given)) => {
                     quiet.remove(queue);
+                    long.remove(queue);
                     for value in given {
                         messages
                             .entry((queue, *value))
@@ -126,7 +191,8 @@ impl Checker<Deliveries> for Redelivery {
                 (DeliveryCall::Ack(queue, value), Outcome::Ok(_) | Outcome::Info(_)) => {
                     let message = messages.entry((queue, *value)).or_default();
                     message.is_settled = true;
-                    message.acked = message.acked.or(answered(span).map(|_| at));
+                    let acks = message.acked.into_iter().chain(answered(span).map(|_| at));
+                    message.acked = acks.min_by_key(|at| spans[*at].completed);
                 }
                 (DeliveryCall::Nack(queue, value), Outcome::Ok(_)) => {
                     messages
@@ -154,9 +220,18 @@ impl Checker<Deliveries> for Redelivery {
             let is_late = |at: &&usize| {
                 message
                     .acked
-                    .is_some_and(|ack| spans[ack].completed < Some(spans[**at].invoked))
+                    .is_some_and(|ack| spans[ack].completed < Some(spans[asked[**at]].invoked))
             };
             after_ack += message.deliveries.iter().filter(is_late).count() as u64;
+            if self.acks != Acks::Unconfirmed
+                && message.copies == 1
+                && let Some((ack, &at)) = message.acked.zip(message.deliveries.iter().find(is_late))
+            {
+                findings.add("duplicate-delivery", &[ack, at], || {
+                    let text = format!("{} {} That fetch began after the server had confirmed the acknowledgement.", words.call(ack), got(at));
+                    told("message delivered after its acknowledgement", text, CERTAIN)
+                });
+            }
             let first = message.deliveries.first().copied();
             let earliest = message
                 .deliveries
@@ -234,7 +309,7 @@ impl Checker<Deliveries> for Redelivery {
                     }
                     _ => continue,
                 };
-            let waited = quiet
+            let waited = long
                 .get(queue)
                 .zip(since)
                 .map(|(&Quiet { from, last }, since)| {

@@ -215,7 +215,7 @@ impl Workload for Consumers {
     const SMALLER: &'static [&'static str] = &["keys"];
 
     fn expects() -> Vec<&'static str> {
-        vec!["redelivery"]
+        vec!["redelivery", "final-acks-with-prefetch", "final-acks"]
     }
 
     fn is_read(call: &DeliveryCall) -> bool {
@@ -231,8 +231,12 @@ impl Workload for Consumers {
         &["lost-message", "not-redelivered"]
     }
 
-    fn checkers(_: &History<Deliveries>, _: &Assumed, _: &str) -> Checks<Deliveries> {
-        Ok(vec![Box::new(Redelivery::default())])
+    fn checkers(_: &History<Deliveries>, _: &Assumed, expect: &str) -> Checks<Deliveries> {
+        Ok(vec![Box::new(match expect {
+            "final-acks" => Redelivery::final_acks(),
+            "final-acks-with-prefetch" => Redelivery::final_acks_with_prefetch(),
+            _ => Redelivery::default(),
+        })])
     }
 
     fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Deliveries>, Vec<String>), Error> {

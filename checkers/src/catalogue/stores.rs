@@ -253,6 +253,17 @@ pub(super) fn consumers() -> Vec<Row> {
             "publish 1 · fetch → [], for 40 s",
             "an acknowledgement before the message is on disk or on a majority; a consumer that is stuck",
         ),
+        Row {
+            excluded_by: vec!["final-acks", "final-acks-with-prefetch"],
+            source: "NATS, \"Exactly Once Semantics\"; Kafka, KIP-932",
+            ..row(
+                "duplicate-delivery",
+                "message delivered after its acknowledgement",
+                "the server confirmed an acknowledgement, and a later fetch was given the message again",
+                "fetch → [1] · ack 1 ok · fetch → [1]",
+                "a confirmation before the acknowledgement is on disk or on a majority; a consumer whose state was lost",
+            )
+        },
         row(
             "future-read",
             "message delivered before it was sent",

@@ -46,8 +46,12 @@ impl Story {
     }
 
     fn codes(&self) -> Vec<String> {
+        self.codes_of(Redelivery::default())
+    }
+
+    fn codes_of(&self, checker: Redelivery) -> Vec<String> {
         let history = History::new(Nodes::default(), self.0.clone()).expect("a history");
-        codes(Redelivery.check(&history, Budget::default()))
+        codes(checker.check(&history, Budget::default()))
     }
 }
 
@@ -56,13 +60,61 @@ fn the_wait_begins_anew_after_a_fetch_whose_answer_may_be_lost() {
     for outcome in [
         Outcome::Info(Reason::new("timeout")),
         Outcome::Fail(Reason::new("timeout")),
-        Outcome::Fail(Reason::new("no-connection")),
     ] {
         let mut story = Story::default();
         story.publish().quiet(25).call(1, FETCH, outcome);
         assert_eq!(story.quiet(25).codes(), ["unknown"]);
         assert_eq!(story.quiet(20).codes(), ["lost-message"]);
     }
+}
+
+#[test]
+fn a_fetch_excuses_no_loss_if_it_was_not_sent_or_came_after_the_wait() {
+    for (seconds, class) in [(25, "no-connection"), (45, "timeout")] {
+        let mut story = Story::default();
+        story
+            .publish()
+            .quiet(seconds)
+            .call(1, FETCH, Outcome::Fail(Reason::new(class)));
+        assert_eq!(story.quiet(25).codes(), ["lost-message"], "{class}");
+    }
+}
+
+#[test]
+fn only_a_confirmed_acknowledgement_excludes_later_deliveries() {
+    // Returns at which levels it is a finding that process 2 is given the message after these calls.
+    let fails = |calls: fn(&mut Story) -> &mut Story| {
+        let mut story = Story::default();
+        calls(story.publish().ok(2, FETCH, &[]).ok(1, FETCH, &[7]))
+            .event(2, Moment::Complete(Outcome::Ok(vec![7])));
+        [
+            Redelivery::default(),
+            Redelivery::final_acks_with_prefetch(),
+            Redelivery::final_acks(),
+        ]
+        .map(|level| story.codes_of(level) == ["duplicate-delivery"])
+    };
+    const ACK: DeliveryCall = Ack(QUEUE, 7);
+    const ASK: Moment<Deliveries> = Moment::Invoke(FETCH);
+    assert_eq!(
+        fails(|it| it.ok(1, ACK, &[]).event(2, ASK)),
+        [false, false, true]
+    );
+    assert_eq!(
+        fails(|it| it.ok(2, Reconnect, &[]).ok(1, ACK, &[]).event(2, ASK)),
+        [false, true, true]
+    );
+    assert_eq!(fails(|it| it.event(2, ASK).ok(1, ACK, &[])), [false; 3]);
+    assert_eq!(
+        fails(|it| it
+            .call(1, ACK, Outcome::Info(Reason::new("timeout")))
+            .event(2, ASK)),
+        [false; 3]
+    );
+    assert_eq!(
+        fails(|it| it.publish().ok(1, ACK, &[]).event(2, ASK)),
+        [false; 3]
+    );
 }
 
 #[test]

@@ -36,6 +36,8 @@ fn run(seed: u64, flaw: &str) -> History<Deliveries> {
                     other > message || of != queue || holder.is_none()
                 });
             }
+            DeliveryCall::Ack(_, message)
+                if flaw == "forgets first acknowledgements" && messages[message].2 == 1 => {}
             DeliveryCall::Ack(_, message) => messages.retain(|other, _| other != message),
             DeliveryCall::Nack(_, message) if flaw == "drops what is given back" => {
                 messages.retain(|other, _| other != message)
@@ -74,5 +76,17 @@ fn a_correct_broker_passes_and_each_flaw_is_found() {
             "{flaw}: {found:?}"
         );
         assert_alone::<Consumers>(&run(0, flaw), "redelivery");
+    }
+}
+
+#[test]
+fn a_forgotten_acknowledgement_is_found_only_where_it_is_final() {
+    let flaw = "forgets first acknowledgements";
+    let found = |level, flaw| Vec::from_iter(codes::<Consumers>(level, |seed| run(seed, flaw)));
+    assert_eq!(found("redelivery", flaw), ["pass"]);
+    for level in ["final-acks-with-prefetch", "final-acks"] {
+        assert_eq!(found(level, ""), ["pass"]);
+        assert_eq!(found(level, flaw), ["duplicate-delivery"]);
+        assert_alone::<Consumers>(&run(0, flaw), level);
     }
 }
