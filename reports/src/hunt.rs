@@ -1,6 +1,7 @@
 //! The result of a hunt, and its page: the bugs first, then what was tried. The page loads nothing and runs no script.
 
 mod covered;
+mod evidence;
 mod filesystems;
 mod moments;
 
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::{
     covered::Covered,
+    evidence::{Evidence, Ordeal},
     filesystems::{Trial, Trials},
     moments::Moments,
 };
@@ -251,9 +253,10 @@ impl Hunt {
         };
         let version = short_digests(self.version.as_deref().unwrap_or_default());
         let found = format!("{bugs} in {} {version}", self.system);
-        let until = match self.stopped && self.count(Standing::New) == 0 {
-            true => " before the hunt was stopped",
-            false => "",
+        let until = match self.count(Standing::New) {
+            0 if self.stopped => " before the hunt was stopped",
+            0 if !self.lacks().is_empty() => ", but too little was tested",
+            _ => "",
         };
         inert(&format!("{}{until}", found.trim()), PROSE)
     }
@@ -341,7 +344,7 @@ impl Page<'_> {
     fn class(&self) -> &'static str {
         match (self.h.count(Standing::New), self.h.exit) {
             (1.., _) => "fail",
-            (0, Some(0)) if !self.h.stopped => "pass",
+            (0, Some(0)) if !self.h.stopped && self.h.lacks().is_empty() => "pass",
             _ => "unknown",
         }
     }

@@ -54,8 +54,8 @@ const PATIENCE: usize = 6;
 const SHORTEST: Duration = Duration::from_secs(3);
 /// How long a run may take to heal and check after the budget has ended. After that, it only heals.
 const GRACE: Duration = Duration::from_secs(60);
-/// Crash states get one part in so many of the time, as long as some are not exhausted.
-const CRASHING: u32 = 3;
+/// The number of clusters that are chosen for the evidence of a pass, if a quarter of the budget has brought none.
+const URGED: u32 = 3;
 /// Confirming bugs gets one part in so many of the budget while the search lasts. Shrinking them gets as much after it.
 const EXAMINING: u32 = 10;
 /// The time over which idle processors are counted.
@@ -99,6 +99,8 @@ struct State {
     /// What each job is doing.
     doing: Vec<String>,
     room: Room,
+    /// The number of clusters that were chosen for the evidence of a pass.
+    urged: u32,
     /// The time that was spent on confirming bugs, or is set aside for it.
     examining: Duration,
     /// The bugs that are shrunk when the search has ended.
@@ -200,6 +202,7 @@ impl<'a> Drive<'a> {
                 memory: headroom::left().map(|left| (left, left)),
                 ..Room::default()
             },
+            urged: 0,
             examining: Duration::ZERO,
             waiting: Vec::new(),
             closing: None,
@@ -253,21 +256,33 @@ impl<'a> Drive<'a> {
         self.doing(job, plan.what.clone());
         let began = self.began.elapsed().as_secs_f64();
         let is_needless = || self.is_over(&self.state());
-        let outcome = self.run(
-            job,
-            (&plan.layers, plan.seed),
+        let (budget, shares) = (
             self.terms.budget,
-            &is_needless,
+            plan.crashes.is_some() && !self.swarm.only_crashes(),
         );
-        self.state().room.yields &= plan.crashes.is_none();
-        let outcome = outcome?;
+        let until = match shares {
+            true => budget.min(self.began.elapsed() + self.state().tally.crashing.left(budget)),
+            false => budget,
+        };
+        let outcome = self.run(job, (&plan.layers, plan.seed), until, &is_needless)?;
+        if shares {
+            let (mut state, seconds) = (
+                self.state(),
+                outcome.crashes.as_ref().map_or(0.0, |it| it.seconds),
+            );
+            state
+                .tally
+                .crashing
+                .add(outcome.took, Duration::from_secs_f64(seconds));
+            state.room.yields = false;
+            if outcome.is_interrupted() && self.began.elapsed() >= until {
+                self.screen
+                    .note("         crash states have used up their third of the budget");
+            }
+        }
         // What the run has found counts, even if the hunt cannot go on.
         let healed = self.healed(&outcome);
         let others = outcome.others(&self.store)?;
-        if plan.crashes.is_some() {
-            let crashing = &mut self.state().tally.crashing;
-            *crashing = (*crashing + outcome.took).saturating_sub(plan.layers.config()?.run.time.0);
-        }
         let (mut open, ended) = (Vec::new(), began + outcome.took.as_secs_f64());
         for (outcome, began) in [(&outcome, began)]
             .into_iter()
@@ -303,7 +318,16 @@ impl<'a> Drive<'a> {
         {
             return Ok(None);
         }
-        let State { tally, room, .. } = &mut *state;
+        let State {
+            tally, room, urged, ..
+        } = &mut *state;
+        let (elapsed, budget) = (self.began.elapsed(), self.terms.budget);
+        let is_urgent = tally.lacks_ordeal() && elapsed >= budget / 4 && *urged < URGED;
+        *urged += u32::from(is_urgent);
+        let for_states = match self.swarm.only_crashes() {
+            true => Some(budget / 2),
+            false => tally.crashing.due(elapsed, budget),
+        };
         record::write(&self.memory, &json!(tally.memory).to_string())?;
         let now = Situation {
             version: tally.record.hunt.version.as_deref(),
@@ -313,15 +337,16 @@ impl<'a> Drive<'a> {
             longest: longest.min(self.terms.budget / 4),
             turn: Turn {
                 exhausted: &tally.exhausted,
-                is_first: tally.crashing.is_zero(),
-                longest: longest.min(self.terms.budget / 2),
+                is_first: !tally.crashing.has_begun,
+                longest: longest.min(for_states.unwrap_or_default()),
                 fail_fast: self.terms.args.run.campaign.until_fail && !tally.accepts_any(),
             },
-            crashes_are_due: tally.crashing * CRASHING <= self.began.elapsed() && !room.yields,
+            crashes_are_due: for_states.is_some() && !room.yields && !is_urgent,
+            is_urgent,
         };
         let plan = self.swarm.draw(&mut tally.deck, &now)?;
         if plan.crashes.is_some() {
-            tally.crashing += plan.layers.config()?.run.time.0;
+            tally.crashing.has_begun = true;
             room.yields = !self.swarm.only_crashes();
         }
         Ok(Some(plan))
@@ -585,6 +610,9 @@ impl<'a> Drive<'a> {
         if let n @ 1.. = undecided.count() {
             text.push_str(&format!("  {n} of the clusters gave no verdict\n"));
         }
+        if found == Exit::Unknown && !hunt.stopped && !hunt.lacks().is_empty() {
+            text.push_str("  raise --budget, or ask for less: --lab 1 for a single server, --faults none for no faults\n");
+        }
         text.push_str(&screen::besides(hunt, &map));
         text.push_str(&match &page {
             Ok(page) => format!("  page  {}\n", page.display()),
@@ -596,7 +624,7 @@ impl<'a> Drive<'a> {
             "system": hunt.system, "version": hunt.version, "clusters": hunt.clusters.len(),
             "moments": state.tally.memory.moments.len(), "bugs": hunt.bugs,
             "stopped": hunt.stopped, "covered": hunt.covered, "leads": hunt.leads,
-            "filesystems": hunt.filesystems,
+            "filesystems": hunt.filesystems, "lacks": hunt.lacks(),
         });
         self.screen.emit("verdict", verdict);
         // The overview still lists the runs that were deleted.

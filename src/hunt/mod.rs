@@ -17,6 +17,7 @@ mod record;
 mod room;
 mod screen;
 mod setup;
+mod share;
 mod stress;
 mod swarm;
 mod tally;

@@ -1,5 +1,8 @@
 //! Keeps count of what a hunt has tried and found. This module starts no process and writes no file.
 
+#[cfg(test)]
+mod tests;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -17,6 +20,7 @@ use subject::{crashes::Tally as Crashes, exit::Exit};
 use super::{
     deck::Deck,
     record::{Record, path_of},
+    share::Share,
     stress::Manner,
     swarm::{CRASHES_SETUP, Known, Plan, SETUP},
 };
@@ -43,8 +47,8 @@ pub(super) struct Tally {
     pub(super) overhead: Duration,
     /// The names of the clusters whose crash states were all tried, in this hunt or an earlier one.
     pub(super) exhausted: BTreeSet<String>,
-    /// The time that was spent on crash states, or is set aside for them.
-    pub(super) crashing: Duration,
+    /// The time that was spent on crash states.
+    pub(super) crashing: Share,
     baseline: Baseline,
     today: NaiveDate,
     /// The moments of the bugs of earlier hunts that the baseline accepts.
@@ -84,7 +88,7 @@ impl Tally {
             .filter_map(|other| other.hunt.covered.as_ref());
         Self {
             exhausted: covered.flat_map(|it| it.exhausted.clone()).collect(),
-            crashing: Duration::ZERO,
+            crashing: Share::default(),
             accepted: accepted.flat_map(|bug| bug.moments.clone()).collect(),
             deck: Deck::new(seed, sum.drawn),
             memory: sum.moments,
@@ -101,6 +105,14 @@ impl Tally {
     /// Returns whether the baseline accepts any finding.
     pub(super) fn accepts_any(&self) -> bool {
         !self.baseline.findings.is_empty()
+    }
+
+    /// Returns whether no cluster has withstood yet what a pass needs.
+    pub(super) fn lacks_ordeal(&self) -> bool {
+        let covered = self.record.hunt.covered.as_ref();
+        covered
+            .and_then(|it| it.evidence)
+            .is_some_and(|it| it.has == 0)
     }
 
     /// Returns the symptoms that may be of a known bug, and so must not end a cluster.
@@ -180,9 +192,20 @@ impl Tally {
             .filter(|_| outcome.verdict.has_verdict())
         {
             covered.calls += outcome.calls;
+            if let Some(evidence) = &mut covered.evidence {
+                let strikes = outcome.strikes.values().filter(|_| plan.crashes.is_none());
+                let states = outcome
+                    .crashes
+                    .as_ref()
+                    .map_or(0, |it| it.tried - it.undecided);
+                evidence.count(plan.nodes, strikes.sum(), states);
+            }
             // A bug is looked for again until the baseline accepts it.
             let is_done = |it: &Crashes| {
-                it.is_exhausted() && it.undecided == 0 && (outcome.exit == Exit::Pass.code())
+                it.is_exhausted()
+                    && it.operations > 0
+                    && it.undecided == 0
+                    && (outcome.exit == Exit::Pass.code())
             };
             if let Some(name) = plan
                 .crashes
@@ -334,7 +357,7 @@ impl Tally {
         }
     }
 
-    /// Returns the exit code for what was found. A pass needs a verdict on at least half of the clusters.
+    /// Returns the exit code for what was found. A pass needs evidence.
     pub(super) fn conclude(&self) -> Exit {
         let hunt = &self.record.hunt;
         let count = |verdict| {
@@ -344,12 +367,12 @@ impl Tally {
                 .count()
         };
         let (broken, unknown) = (count(Ending::Error), count(Ending::Unknown));
-        let is_thin = hunt.clusters.is_empty() || 2 * (broken + unknown) > hunt.clusters.len();
+        let is_thin = 2 * (broken + unknown) > hunt.clusters.len();
         if hunt.count(Standing::New) > 0 {
             Exit::Fail
         } else if is_thin && broken > unknown {
             Exit::Infrastructure
-        } else if is_thin || hunt.count(Standing::Doubtful) > 0 {
+        } else if !hunt.lacks().is_empty() || hunt.count(Standing::Doubtful) > 0 {
             Exit::Unknown
         } else {
             Exit::Pass

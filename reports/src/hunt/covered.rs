@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Hunt, Map, Moments};
+use super::{Evidence, Hunt, Map, Moments, Standing};
 use crate::{
     escape::{PROSE, inert},
     number::{count, grouped},
@@ -30,6 +30,8 @@ pub struct Covered {
     pub states: u64,
     /// The clusters of which a recording's crash states were all tried, without a new bug.
     pub exhausted: BTreeSet<String>,
+    /// What a pass needs besides calls and verdicts. Records of earlier releases lack it.
+    pub evidence: Option<Evidence>,
 }
 
 impl Covered {
@@ -40,6 +42,10 @@ impl Covered {
             *self.kinds.entry(kind.clone()).or_default() |= is_possible;
         }
         self.refused.extend(other.refused.clone());
+        self.evidence = self
+            .evidence
+            .zip(other.evidence)
+            .and_then(|(a, b)| a.plus(b));
         self.calls += other.calls;
         self.states += other.states;
         self.exhausted.extend(other.exhausted.iter().cloned());
@@ -110,7 +116,13 @@ impl Hunt {
         });
         let impossible = Vec::from_iter(impossible);
         let exhausted = [named("the crash states of ", &covered.exhausted, "")];
+        let (lacks, meets) = match self.count(Standing::New) {
+            0 => (self.lacks(), self.meets()),
+            _ => Default::default(),
+        };
         let lines = [
+            ("a pass needs", &lacks[..]),
+            ("evidence", &meets[..]),
             ("covered", &done[..]),
             ("exhausted", &exhausted[..]),
             ("no verdict on", &in_vain[..]),
@@ -173,6 +185,7 @@ mod tests {
             calls: 1200,
             strikes: [("kill".to_owned(), 2)].into(),
             states: 884,
+            evidence: None,
             exhausted: ["bank on 1 with kill".to_owned()].into(),
         });
         let lines = hunt.coverage(&map).into_iter();

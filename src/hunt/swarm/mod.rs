@@ -9,7 +9,7 @@ use std::{collections::BTreeSet, path::PathBuf, time::Duration};
 use generator::Seed;
 use kit::Deployment;
 use nemesis::{Kind, Time};
-use reports::hunt::Covered;
+use reports::hunt::{Covered, Evidence, Ordeal};
 use serde_json::json;
 use subject::exit::Failure;
 
@@ -58,6 +58,7 @@ pub(super) struct Swarm {
 }
 
 /// What a hunt knows when it draws a cluster.
+#[derive(Clone, Copy)]
 pub(super) struct Situation<'a> {
     /// The version of the server, if a run has reported it.
     pub(super) version: Option<&'a str>,
@@ -73,6 +74,8 @@ pub(super) struct Situation<'a> {
     pub(super) turn: Turn<'a>,
     /// Whether they have had less than their share of the time.
     pub(super) crashes_are_due: bool,
+    /// Whether the cluster should have several nodes and faults, which a pass needs.
+    pub(super) is_urgent: bool,
 }
 
 /// The symptoms that may be of a known bug.
@@ -106,6 +109,25 @@ pub(super) struct Plan {
 }
 
 impl Plan {
+    #[cfg(test)]
+    pub(super) fn example(nodes: usize, crashes: bool) -> Self {
+        Self {
+            layers: Layers::defaults(),
+            seed: Seed(1),
+            workload: "register",
+            nodes,
+            setup: String::new(),
+            what: String::new(),
+            options: Vec::new(),
+            crashes: crashes.then(String::new),
+            manner: if crashes {
+                Manner::Crashes
+            } else {
+                Manner::Blind
+            },
+        }
+    }
+
     /// Returns the setting and the value under which the deck has counted its manner.
     pub(super) fn manner(&self) -> (&'static str, String) {
         (Manner::setting(self.nodes), self.manner.saved().to_owned())
@@ -224,7 +246,7 @@ impl Swarm {
         chosen.filter(|text| !text.is_empty())
     }
 
-    /// Returns the workloads and faults that there are to try, whether or not the hunt may draw them.
+    /// Returns the workloads and faults that there are to try, whether or not the hunt may draw them, and what a pass needs.
     pub(super) fn ground(&self) -> Covered {
         let mut ground = Covered::default();
         let of_setups = self.setups.iter().flat_map(|setup| &setup.workloads);
@@ -234,6 +256,14 @@ impl Swarm {
         ground.kinds = Kind::ALL.iter().map(possible).collect();
         let reason = |(kind, why): (&Kind, &String)| (kind.word().to_owned(), why.clone());
         ground.refused = self.survey.refused.iter().map(reason).collect();
+        let mut evidence = Evidence::default();
+        evidence.several_nodes = self.survey.nodes.len() > 1;
+        evidence.needs = match self.config.faults.0.is_empty() {
+            _ if self.only_crashes() => Ordeal::CrashState,
+            true => Ordeal::Run,
+            false => Ordeal::Strike,
+        };
+        ground.evidence = Some(evidence);
         ground
     }
 
@@ -256,7 +286,12 @@ impl Swarm {
             .flat_map(|turn| (0..PATIENCE).map(move |number| (turn, number)))
         {
             turn.iter_mut().for_each(|it| it.is_first &= number == 0);
-            drawn = drawn.or_else(|_| self.attempt(deck, now, turn));
+            // The target may refuse every setup with several nodes.
+            let now = Situation {
+                is_urgent: now.is_urgent && number < PATIENCE / 2,
+                ..*now
+            };
+            drawn = drawn.or_else(|_| self.attempt(deck, &now, turn));
         }
         drawn
     }
@@ -269,7 +304,7 @@ impl Swarm {
         turn: Option<Turn<'_>>,
     ) -> Result<Plan, Failure> {
         let mut layers = self.layers.clone();
-        let (number, nodes, drawn) = self.setup(deck, turn)?;
+        let (number, nodes, drawn) = self.setup(deck, turn, now.is_urgent)?;
         let setup = &self.setups[number];
         if self.most_nodes().is_some() {
             layers.set("cluster.lab", nodes.into(), HUNT)?;
@@ -315,7 +350,10 @@ impl Swarm {
             abilities: &abilities,
             restart: software.map_or(0, |it| it.restarts_within.as_secs()),
         };
-        let manner = turn.map_or_else(|| self.manner(deck, setup, &stress), |_| Manner::Crashes);
+        let manner = turn.map_or_else(
+            || self.manner(deck, setup, &stress, now.is_urgent),
+            |_| Manner::Crashes,
+        );
         self.tiny(deck, manner, &mut layers)?;
         self.workload(deck, (setup, version), (&abilities, manner), &mut layers)?;
         self.leave_out_calls(deck, &mut layers)?;
@@ -451,6 +489,7 @@ impl Swarm {
         &self,
         deck: &mut Deck,
         turn: Option<Turn<'_>>,
+        is_urgent: bool,
     ) -> Result<(usize, usize, String), Failure> {
         let sizes = match self.most_nodes() {
             Some(most) => 1..=usize::from(most),
@@ -474,6 +513,9 @@ impl Swarm {
         }
         let best = all.iter().map(|(distance, ..)| *distance).min();
         all.retain(|(distance, ..)| Some(*distance) == best);
+        if is_urgent && all.iter().any(|(.., nodes)| *nodes > 1) {
+            all.retain(|(.., nodes)| *nodes > 1);
+        }
         // A single server starts on a state in a fraction of the time that a cluster needs.
         let fewest = all.iter().map(|(.., nodes)| *nodes).min();
         all.retain(|(.., nodes)| turn.is_none_or(|it| !it.is_first) || Some(*nodes) == fewest);
@@ -558,7 +600,13 @@ impl Swarm {
         allowed && offered(abilities) != Some(false) && (nodes > 1 || !needs_peers(&kind))
     }
 
-    fn manner(&self, deck: &mut Deck, setup: &Setup, stress: &Stress<'_>) -> Manner {
+    fn manner(
+        &self,
+        deck: &mut Deck,
+        setup: &Setup,
+        stress: &Stress<'_>,
+        is_urgent: bool,
+    ) -> Manner {
         let scheduled = !self.is_free("schedule");
         let free = self.is_free("faults") && !scheduled;
         let (calm, faulty) = match free {
@@ -584,7 +632,7 @@ impl Swarm {
             (Manner::Behind, 1.0, free && has_moments && can_lag),
             (Manner::Blind, blind, faulty),
             (Manner::Routine, routine, free && stress.has_routine()),
-            (Manner::Contention, contention, calm),
+            (Manner::Contention, contention, calm && !is_urgent),
         ];
         let all = Vec::from_iter(all.into_iter().filter(|(.., possible)| *possible));
         let named = all
@@ -669,6 +717,7 @@ mod tests {
                 fail_fast: false,
             },
             crashes_are_due: true,
+            is_urgent: false,
         }
     }
 
@@ -712,6 +761,22 @@ mod tests {
             let plan = swarm.draw(&mut deck, &now).unwrap();
             assert_eq!(plan.nodes, 3);
             deck.put_off(SETUP, &plan.setup, 30);
+        }
+    }
+
+    #[cfg(feature = "etcd")]
+    #[test]
+    fn a_hunt_that_lacks_evidence_draws_several_nodes_with_faults() {
+        let (swarm, none) = (swarm("etcd", &[]), BTreeSet::new());
+        let (mut deck, mut now) = (Deck::new(Seed(7), Drawn::new()), situation(&none, false));
+        (now.crashes_are_due, now.is_urgent) = (false, true);
+        for _ in 0..10 {
+            let plan = swarm.draw(&mut deck, &now).unwrap();
+            assert!(
+                plan.nodes == 3 && plan.manner != Manner::Contention,
+                "{}",
+                plan.what
+            );
         }
     }
 

@@ -1,0 +1,109 @@
+//! The rule for a hunt that has found no bug: it passes only if it could have found one.
+
+use serde::{Deserialize, Serialize};
+
+use super::Hunt;
+use crate::number::grouped;
+
+/// The fewest calls and crash states, together, that make a pass.
+const CALLS: u64 = 100;
+
+/// What a hunt has to do to the system for a pass, and how often it has.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Evidence {
+    /// What counts.
+    pub needs: Ordeal,
+    /// Whether it counts only on several nodes.
+    pub several_nodes: bool,
+    /// Their number, in the clusters that gave a verdict.
+    pub has: u64,
+}
+
+/// What a system must have withstood.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Ordeal {
+    /// A live fault whose effect was verified.
+    #[default]
+    Strike,
+    /// A crash state, because the user has asked for nothing else.
+    CrashState,
+    /// A run, because the user has ruled out faults.
+    Run,
+}
+
+impl Evidence {
+    /// Counts a cluster that gave a verdict.
+    pub fn count(&mut self, nodes: usize, strikes: u64, states: u64) {
+        self.has += match self.needs {
+            _ if self.several_nodes && nodes < 2 => 0,
+            Ordeal::Strike => strikes,
+            Ordeal::CrashState => states,
+            Ordeal::Run => 1,
+        };
+    }
+
+    /// Returns the sum for two hunts, if the same counts in both.
+    pub(super) fn plus(self, other: Self) -> Option<Self> {
+        let is_alike = (self.needs, self.several_nodes) == (other.needs, other.several_nodes);
+        is_alike.then_some(Self {
+            has: self.has + other.has,
+            ..self
+        })
+    }
+}
+
+impl Hunt {
+    /// Returns each demand of the rule in words, after whether it is met. Records of earlier releases have none.
+    fn demands(&self) -> Option<[(bool, String); 3]> {
+        let covered = self.covered.as_ref()?;
+        let Evidence {
+            needs,
+            several_nodes,
+            has,
+        } = covered.evidence?;
+        let all = self.clusters.len() as u64;
+        let judged = self
+            .clusters
+            .iter()
+            .filter(|it| it.verdict.has_verdict())
+            .count() as u64;
+        let calls = covered.calls + covered.states;
+        let ordeal = match needs {
+            Ordeal::Strike => "a strike",
+            Ordeal::CrashState => "a crash state",
+            Ordeal::Run => "with faults ruled out, a run",
+        };
+        let place = if several_nodes {
+            " on several nodes"
+        } else {
+            ""
+        };
+        Some([
+            (
+                all > 0 && 2 * judged >= all,
+                format!("a verdict on half of the clusters (has {judged} of {all})"),
+            ),
+            (
+                calls >= CALLS,
+                format!("{CALLS} calls or crash states (has {})", grouped(calls)),
+            ),
+            (has > 0, format!("{ordeal}{place} (has {})", grouped(has))),
+        ])
+    }
+
+    /// Returns what the hunt lacks for a pass.
+    pub fn lacks(&self) -> Vec<String> {
+        let all = self.demands().into_iter().flatten();
+        all.filter(|it| !it.0).map(|it| it.1).collect()
+    }
+
+    /// Returns the demands that the hunt has met.
+    pub(super) fn meets(&self) -> Vec<String> {
+        let all = self.demands().into_iter().flatten();
+        all.filter(|it| it.0).map(|it| it.1).collect()
+    }
+}

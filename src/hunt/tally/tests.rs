@@ -1,0 +1,179 @@
+//! Feeds the tally with the outcomes of runs that never ran.
+
+use reports::{
+    across::Fingerprint,
+    hunt::{Covered, Evidence, Hunt, Map, Ordeal},
+};
+
+use super::*;
+use crate::campaign::Ended;
+
+fn tally(needs: Ordeal, nodes: usize) -> Tally {
+    let (mut hunt, mut covered, mut evidence) = <(Hunt, Covered, Evidence)>::default();
+    (evidence.needs, evidence.several_nodes) = (needs, nodes > 1);
+    covered.evidence = Some(evidence);
+    hunt.covered = Some(covered);
+    Tally::new(
+        Record::new(hunt, String::new()),
+        generator::Seed(1),
+        &[],
+        Default::default(),
+    )
+}
+
+fn run(verdict: Ending, calls: u64, strikes: u64) -> Outcome {
+    let dir = tempfile::tempdir().unwrap();
+    let store = runner::store::Store::open(dir.path()).unwrap();
+    let exit = match verdict {
+        Ending::Pass => Exit::Pass,
+        Ending::Fail => Exit::Fail,
+        Ending::Unknown => Exit::Unknown,
+        _ => Exit::Infrastructure,
+    };
+    Outcome {
+        exit: exit.code(),
+        verdict,
+        calls,
+        faults: 5,
+        strikes: [("kill".to_owned(), strikes)].into(),
+        ..Outcome::of(Ended::default(), &store).unwrap()
+    }
+}
+
+/// Returns a run that has tried some of 200 crash states.
+fn states(verdict: Ending, operations: u64, tried: u64) -> Outcome {
+    Outcome {
+        crashes: Some(Crashes {
+            operations,
+            states: 200,
+            tried,
+            ..Crashes::default()
+        }),
+        ..run(verdict, 50, 1)
+    }
+}
+
+fn failure(code: &str, caveat: Option<&str>) -> Outcome {
+    let finding = serde_json::json!({
+        "number": 1, "code": code, "title": "", "property": "", "explanation": "", "witness": [], "from": 0, "until": 0,
+        "minimal": true, "confidence": "", "more": 0, "during": [],
+    });
+    let symptom = Symptom {
+        id: Fingerprint::new("kv", code, "", caveat),
+        also: Vec::new(),
+        codes: vec![code.to_owned()],
+        marks: Vec::new(),
+        finding: serde_json::from_value(finding).unwrap(),
+        signature: String::new(),
+        caveat: caveat.map(str::to_owned),
+        after: Vec::new(),
+    };
+    Outcome {
+        symptoms: vec![symptom],
+        ..run(Ending::Fail, 500, 1)
+    }
+}
+
+impl Tally {
+    fn after(&mut self, nodes: usize, outcome: &Outcome) -> Exit {
+        self.add(
+            &Plan::example(nodes, outcome.crashes.is_some()),
+            0.0,
+            outcome,
+            Vec::new(),
+        );
+        self.conclude()
+    }
+}
+
+#[test]
+fn a_cluster_passes_only_after_a_strike_on_several_nodes_with_a_verdict() {
+    let mut tally = tally(Ordeal::Strike, 3);
+    assert_eq!(tally.conclude(), Exit::Unknown);
+    for (nodes, outcome) in [
+        (1, run(Ending::Pass, 9000, 30)),
+        (3, run(Ending::Pass, 9000, 0)),
+        (3, run(Ending::Unknown, 9000, 30)),
+        (3, states(Ending::Pass, 90, 200)),
+    ] {
+        assert_eq!(tally.after(nodes, &outcome), Exit::Unknown);
+        assert_eq!(
+            tally.record.hunt.lacks(),
+            ["a strike on several nodes (has 0)"]
+        );
+    }
+    // As with `--on-unknown pass`.
+    tally.record.hunt.exit = Some(0);
+    let page = tally.record.hunt.page(&Map::new());
+    assert!(page.contains("<h1 class=\"unknown\"") && page.contains("nodes (has 0)"));
+    assert_eq!(tally.after(3, &run(Ending::Pass, 10, 1)), Exit::Pass);
+    assert!(
+        tally
+            .record
+            .hunt
+            .page(&Map::new())
+            .contains("<h1 class=\"pass\"")
+    );
+}
+
+#[test]
+fn the_evidence_is_of_the_kind_that_was_asked_for_and_50_calls_are_none() {
+    for (needs, outcome, exit) in [
+        (Ordeal::Strike, run(Ending::Pass, 100, 1), Exit::Pass),
+        (Ordeal::Strike, run(Ending::Pass, 100, 0), Exit::Unknown),
+        (Ordeal::Strike, run(Ending::Pass, 50, 1), Exit::Unknown),
+        (Ordeal::Run, run(Ending::Pass, 100, 0), Exit::Pass),
+        (Ordeal::Run, run(Ending::Pass, 50, 0), Exit::Unknown),
+        (Ordeal::CrashState, states(Ending::Pass, 90, 60), Exit::Pass),
+        (
+            Ordeal::CrashState,
+            states(Ending::Pass, 90, 2),
+            Exit::Unknown,
+        ),
+    ] {
+        assert_eq!(tally(needs, 1).after(1, &outcome), exit, "{needs:?}");
+    }
+}
+
+#[test]
+fn half_of_the_clusters_need_a_verdict() {
+    for (ending, exit) in [
+        (Ending::Unknown, Exit::Unknown),
+        (Ending::Error, Exit::Infrastructure),
+    ] {
+        let mut tally = tally(Ordeal::Strike, 1);
+        let exits = [Ending::Pass, ending, ending].map(|it| tally.after(1, &run(it, 500, 1)));
+        assert_eq!(exits, [Exit::Pass, Exit::Pass, exit]);
+    }
+}
+
+#[test]
+fn only_a_recording_with_file_operations_whose_states_all_passed_is_exhausted() {
+    for (outcome, exhausted) in [
+        (states(Ending::Pass, 90, 200), 1),
+        (states(Ending::Pass, 90, 199), 0),
+        (states(Ending::Pass, 0, 200), 0),
+        (states(Ending::Unknown, 90, 200), 0),
+        (states(Ending::Fail, 90, 200), 0),
+    ] {
+        let mut tally = tally(Ordeal::Strike, 1);
+        tally.after(1, &outcome);
+        assert_eq!(tally.exhausted.len(), exhausted);
+    }
+}
+
+#[test]
+fn a_symptom_is_listed_once_and_only_a_new_bug_needs_no_evidence() {
+    for (outcome, exits) in [
+        (failure(CRASHED, None), [Exit::Fail, Exit::Fail]),
+        (failure(NO_RECOVERY, None), [Exit::Unknown, Exit::Unknown]),
+        (
+            failure(CRASHED, Some("by design")),
+            [Exit::Unknown, Exit::Pass],
+        ),
+    ] {
+        let mut tally = tally(Ordeal::Strike, 3);
+        assert_eq!([1, 3].map(|nodes| tally.after(nodes, &outcome)), exits);
+        assert!(matches!(tally.record.hunt.bugs[..], [Bug { seen: 2, .. }]));
+    }
+}
