@@ -9,7 +9,7 @@ cluster:                 # { lab: 5 }, or { nodes: [db1, db2, db3], ssh: { user:
 
 workload: register       # the workload to run; schism list workloads shows all
 
-faults: [partition, kill, pause]
+faults: [partition, kill, pause]   # on a single node, without partition
 schedule: overlapping    # overlapping, one-at-a-time, mix, search, crashes, story; or { sequence: [...] }, { script: [...] }, { quiet: {...} }
 
 run:

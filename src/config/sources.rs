@@ -72,6 +72,18 @@ impl<'a> Sources<'a> {
         }
         layers.add_environment(variables()?)?;
         layers.add_flags(self.args, self.target)?;
+        // The cases of a file may name their own targets.
+        let is_whole = case.is_some() || !layers.is_set("cases");
+        if let Some(file) = self
+            .file
+            .as_ref()
+            .filter(|_| is_whole && layers.has_empty_target())
+        {
+            return Err(Failure::usage(format!(
+                "{}: target: it is empty; name the system to test, such as `target: etcd` or `target: embedded`",
+                file.display()
+            )));
+        }
         layers.suit_target();
         Ok(layers)
     }

@@ -1,8 +1,9 @@
 //! Adjusts the default settings of a run to suit the chosen target or workload.
 
+use nemesis::Kind;
 use serde_yaml::{Mapping, Value};
 
-use super::{CRASHES, Layers, STORY, SWEEP, target::target_of};
+use super::{CRASHES, Config, LabChoice, Layers, STORY, SWEEP, target::target_of};
 
 /// The default faults for Kubernetes pods. Most pods cannot be paused.
 const FOR_PODS: &str = "partition,kill";
@@ -48,7 +49,23 @@ impl Layers {
         for &(path, value) in of_target.iter().chain(own.into_iter().flat_map(|it| it.1)) {
             self.replace_default(path, value);
         }
+        if let Ok(config) = self.config()
+            && has_one_node(&config)
+            && config.forbids_faults().is_none()
+        {
+            let kinds = config.faults.0.iter().map(|it| it.fault.kind());
+            let others =
+                Vec::from_iter(kinds.filter(|it| *it != Kind::Partition).map(Kind::word)).join(",");
+            self.replace_default("faults", if others.is_empty() { "none" } else { &others });
+        }
     }
+}
+
+/// Returns whether a configuration names a single node, which has no links to cut.
+fn has_one_node(config: &Config) -> bool {
+    let cluster = &config.cluster;
+    let named = cluster.nodes.len() + cluster.docker.len() + cluster.podman.len();
+    named == 1 || cluster.lab == Some(LabChoice::Nodes(1)) || config.target.nodes == 1
 }
 
 /// Turns on subtractions in the counter workload if the user chose the workload by the name `pn-counter`. That is Maelstrom's name
@@ -73,6 +90,33 @@ pub(super) fn with_subtractions(tree: &mut Value) {
 mod tests {
     use super::*;
     use crate::config::Origin;
+
+    #[test]
+    fn a_single_node_gets_no_partition_unless_the_user_asks() {
+        for (file, faults) in [
+            ("cluster: { lab: 1 }", "kill+pause"),
+            ("cluster: { nodes: [db1] }", "kill+pause"),
+            ("target: { nodes: 1 }", "kill+pause"),
+            ("target: { adapter: program, nodes: 1 }", "none"),
+            ("cluster: { lab: 2 }", "partition+kill+pause"),
+            (
+                "{ cluster: { lab: 1 }, schedule: crashes }",
+                "kill+lose-unsynced",
+            ),
+            (
+                "{ cluster: { lab: 1 }, faults: [partition, kill, pause] }",
+                "partition+kill+pause",
+            ),
+        ] {
+            let mut layers = Layers::defaults();
+            layers.add(
+                serde_yaml::from_str(file).unwrap(),
+                &Origin::File("schism.yaml".into()),
+            );
+            layers.suit_target();
+            assert_eq!(layers.config().unwrap().faults.name(), faults, "{file}");
+        }
+    }
 
     #[test]
     fn a_value_of_the_user_stays_even_if_it_equals_the_general_default() {

@@ -28,6 +28,12 @@ fn is_default(target: &RegisteredTarget, option: &str, value: &Value) -> bool {
 }
 
 impl Layers {
+    /// Returns true if the key `target` was written, but nothing says anything about the target.
+    pub(super) fn has_empty_target(&self) -> bool {
+        let mut said = self.added.iter().filter_map(|layer| layer.get("target"));
+        self.is_set("target") && said.all(Value::is_null)
+    }
+
     /// Returns the layers with the defaults of the chosen target's options. The option of another target is left out if it has
     /// its default. Otherwise it stays, for [`Self::refuse_foreign_options`].
     pub(super) fn with_target_defaults(&self) -> Self {

@@ -125,3 +125,34 @@ cases:
         .says("register-etcd-serializable/")
         .says("register-postgres");
 }
+
+#[test]
+fn a_mistake_in_a_file_is_shown_where_it_is() {
+    let shell = Shell::new();
+    for (text, said) in [
+        (
+            "adapter: kv\nport: 1\nlaunch:\n\tcommand: kv\n",
+            "x.yaml:4:1: found a tab",
+        ),
+        (
+            "schedule:\n  story:\n    - write\n    - kil n1\n",
+            "x.yaml:4:7: ",
+        ),
+        (
+            "target:\n  # adapter: etcd\n",
+            "x.yaml: target: it is empty",
+        ),
+    ] {
+        shell.write("x.yaml", text);
+        shell.schism(&["run", "x.yaml"]).code(2).says(said);
+    }
+    shell
+        .schism(&[
+            "run",
+            "x.yaml",
+            "--dry-run",
+            "--set",
+            "target.adapter=embedded",
+        ])
+        .code(0);
+}

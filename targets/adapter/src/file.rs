@@ -216,7 +216,11 @@ impl AdapterFile {
             #[expect(dead_code, reason = "it is only looked for")]
             adapter: String,
         }
-        files::read_yaml(path).is_ok_and(|text| files::from_yaml::<Top>(&text).is_ok())
+        // A file that is not YAML is known by its line, so that the reader of adapters reports the mistake.
+        files::read_yaml(path).is_ok_and(|text| {
+            text.lines().any(|line| line.starts_with("adapter:"))
+                || files::from_yaml::<Top>(&text).is_ok()
+        })
     }
 
     fn of(said: Section, calls: Calls, dir: PathBuf) -> Result<Self, String> {
