@@ -70,7 +70,7 @@ pub use note::NoteKind;
 pub use producer_order::ProducerOrder;
 pub use queue::Delivery;
 pub use redelivery::Redelivery;
-pub use revisions::RevisionOrder;
+pub use revisions::{GaplessRevisions, RevisionOrder};
 pub use set_full::{SetFull, Timeline};
 pub use snapshot::{CausalReverse, LongFork, Sequential};
 pub use staleness::{BoundedStaleness, Staleness, Versions, staleness};

@@ -1,15 +1,18 @@
 //! The workload for key-value stores with revisions, such as etcd: puts, deletes, ranges, transactions, compactions, leases and watches,
 //! all on a few keys. Some calls are such that the store must refuse them.
 
+mod expiry;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{
         Arc,
-        atomic::{AtomicI64, Ordering::Relaxed},
+        atomic::{AtomicBool, AtomicI64, Ordering::Relaxed},
     },
+    time::Duration,
 };
 
-use checkers::{RevisionOrder, convergence::Holds};
+use checkers::{GaplessRevisions, RevisionOrder, convergence::Holds};
 use generator::{Context, Generator, GeneratorExt as _, Next, Rng};
 use history::{
     Event, History, Key, Moment, Outcome, Span,
@@ -19,6 +22,7 @@ use history::{
 use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
 
+use self::expiry::{Stage, Wait};
 use crate::{
     Checks, Conditions, Error, Lacks, Load, Settings, Shape, Workload, excerpt, last,
     reading::{self, Assumed, Reading, Text},
@@ -62,8 +66,8 @@ impl Settings for RevisionSettings {
     }
 }
 
-/// The lifetimes of leases in seconds. A short one expires during a run, and a long one must last until it is revoked.
-const SECONDS: [i64; 3] = [2, 3600, 3600];
+/// The level of a store that has no other clients.
+const GAPLESS: &str = "gapless";
 /// A distance at which a revision is still to come, however fast the store is.
 const FAR: i64 = 1_000_000_000;
 /// The number of values that each call may use.
@@ -86,6 +90,10 @@ struct Calls {
     changed: BTreeMap<i64, i64>,
     /// The leases that were granted, and some of them revoked; the newest last.
     leases: Vec<(i64, bool)>,
+    /// The state of the further key, whose leases run out.
+    stage: Stage,
+    /// Whether that key has had a call.
+    has_begun: Arc<AtomicBool>,
     open: BTreeMap<usize, MvccCall>,
 }
 
@@ -139,6 +147,11 @@ impl Calls {
 
     fn call(&mut self) -> MvccCall {
         self.count += 1;
+        if expiry::is_turn(self.count) && self.lacks.has("grant") {
+            self.has_begun.store(true, Relaxed);
+            let is_busy = self.open.values().any(|call| Stage::owns(call, self.keys));
+            return if is_busy { self.read() } else { self.stage.call(self.keys, self.count, self.count * VALUES) };
+        }
         let (from, to) = self.range(3);
         let alive = self.leases.iter().position(|(_, is_revoked)| !is_revoked);
         match (self.rng.random_range(0..100), alive) {
@@ -149,7 +162,7 @@ impl Calls {
                 MvccCall::Compact { revision: if self.rng.random() { self.newest } else { self.revision() } }
             }
             (58..61, _) if self.lacks.has("grant") && self.lacks.has("revoke") => {
-                MvccCall::Grant { lease: self.count, seconds: SECONDS[self.rng.random_range(0..SECONDS.len())] }
+                MvccCall::Grant { lease: self.count, seconds: expiry::seconds(self.count) }
             }
             (61..64, Some(oldest)) => {
                 self.leases[oldest].1 = true;
@@ -196,6 +209,7 @@ impl Generator<Mvcc> for Calls {
         let worker = cx.worker(event.process);
         match (&event.moment, self.open.remove(&worker)) {
             (Moment::Invoke(call), _) => self.open.extend([(worker, call.clone())]),
+            (Moment::Complete(outcome), Some(call)) if Stage::owns(&call, self.keys) => self.stage = Stage::after(&call, outcome),
             (Moment::Complete(Outcome::Ok(answer)), Some(call)) if answer.refused.is_none() => self.learn(&call, answer),
             (Moment::Complete(Outcome::Ok(answer)), _) => self.compacted = self.compacted.max(answer.compacted.unwrap_or(0)),
             _ => {}
@@ -222,7 +236,7 @@ impl Workload for Revisions {
     });
 
     fn expects() -> Vec<&'static str> {
-        vec!["revisions"]
+        vec!["revisions", GAPLESS]
     }
 
     fn is_read(call: &MvccCall) -> bool {
@@ -237,8 +251,15 @@ impl Workload for Revisions {
         call.steps().iter().any(|step| !Self::is_read(step))
     }
 
-    fn checkers(_: &History<Mvcc>, _: &Assumed, _: &str) -> Checks<Mvcc> {
-        Ok(vec![Box::new(RevisionOrder::default())])
+    fn checkers(_: &History<Mvcc>, _: &Assumed, expect: &str) -> Checks<Mvcc> {
+        Ok(match expect {
+            GAPLESS => vec![Box::new(GaplessRevisions::default())],
+            _ => vec![Box::new(RevisionOrder::default())],
+        })
+    }
+
+    fn waits_at_the_end(_: &Conditions) -> Duration {
+        expiry::WAIT
     }
 
     /// Other histories have a function `put`, too.
@@ -300,15 +321,18 @@ impl Workload for Revisions {
             tail: Arc::default(),
             changed: BTreeMap::new(),
             leases: Vec::new(),
+            stage: Stage::Grant,
+            has_begun: Arc::default(),
             open: BTreeMap::new(),
         };
-        let all = MvccCall::Range { from: 0, to: keys - 1, revision: None };
+        let all = MvccCall::Range { from: 0, to: keys, revision: None };
+        let wait = Wait::new(all.clone(), Arc::clone(&calls.has_begun)).time_limit(expiry::WAIT);
         let (tail, follows) = (Arc::clone(&calls.tail), calls.lacks.has("follow"));
         let watches = last::each_once::<Mvcc>(conditions.settle, move || {
             let revision = tail.load(Relaxed);
-            Vec::from_iter((follows && revision > 0).then_some(MvccCall::Follow { from: 0, to: keys - 1, revision }))
+            Vec::from_iter((follows && revision > 0).then_some(MvccCall::Follow { from: 0, to: keys, revision }))
         });
-        let last = last::each_once::<Mvcc>(conditions.settle, || vec![all]).then(watches).boxed();
+        let last = last::each_once::<Mvcc>(conditions.settle, || vec![all]).then(wait).then(watches).boxed();
         Some(Load { calls: Box::new(calls), last, watch: None })
     }
 }

@@ -206,6 +206,11 @@ pub(super) const DOUBTS: &[Doubt] = &[
         remedy: "check that the store serves watches, or leave them out with workloads.revisions.without",
     },
     Doubt {
+        code: "revisions/lease-overdue",
+        words: "a key outlasted its lease until the last read, but reads failed or were rare, so new leaders may have renewed the lease",
+        remedy: "check the errors of the final reads",
+    },
+    Doubt {
         code: "revisions/repeated-values",
         words: "a value was put into a key more than once, so it is unknown which put was read",
         remedy: "put each value into a key only once",

@@ -155,6 +155,16 @@ pub(super) fn revisions() -> Vec<Row> {
             "put 1 → revision 7 · put 2 → revision 7",
             RESTART,
         ),
+        Row {
+            excluded_by: vec!["gapless"],
+            ..row(
+                "revision-skipped",
+                "a revision without a change",
+                "the store has no other clients, and reached a revision that no call and no end of a lease can have made",
+                "put → revision 3 · the next put → revision 6",
+                "a member that applies a part of its log again after a crash",
+            )
+        },
         row(
             "lost-write",
             "a change is missing",
@@ -207,7 +217,7 @@ pub(super) fn revisions() -> Vec<Row> {
         row(
             "lease-outlived",
             "a key outlived its lease",
-            "a key was there after its lease had been revoked or refused, or five minutes after the lease's time although no call failed",
+            "a key was there after its lease had been revoked or refused, or long after the lease's time although no call failed: five minutes, or 30 seconds of final reads",
             "put 1=5 with lease 3 · revoke lease 3 → revision 8 · read at revision 8 → 1=5@7",
             "keys that are not attached to their leases again after a restart",
         ),

@@ -3,18 +3,13 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use history::{
-    Nanos, Outcome, Span,
+    Outcome, Span,
     ops::{Mvcc, MvccCall, MvccRefusal},
 };
 
 use super::{Case, accepted, may_precede, revision, timeline::Timeline};
 
-const OUTLIVED: (&str, &str) = ("lease-outlived", "a key outlived its lease");
-
-/// How long a lease may outlast its time while no call fails. A new leader renews all leases, and calls need not notice an election.
-const GRACE: Duration = Duration::from_secs(300);
-/// The most that a pause between two calls counts towards that time, because the store may have been down.
-const PAUSE: Duration = Duration::from_secs(60);
+pub(super) const OUTLIVED: (&str, &str) = ("lease-outlived", "a key outlived its lease");
 
 /// No grant is answered sooner. If one seems to be, the history has no real times, and a lease of less than `SHORT` may end at any time.
 const INSTANT: Duration = Duration::from_micros(10);
@@ -46,12 +41,12 @@ pub(super) fn needed_lease(call: &MvccCall) -> Option<i64> {
 }
 
 /// Returns whether a call was accepted before another one began.
-fn precedes(first: &Span<Mvcc>, second: &Span<Mvcc>) -> bool {
+pub(super) fn precedes(first: &Span<Mvcc>, second: &Span<Mvcc>) -> bool {
     accepted(first).is_some() && first.completed < Some(second.invoked)
 }
 
 /// Returns the time for which a call grants a lease.
-fn lifetime(grant: &Span<Mvcc>) -> Duration {
+pub(super) fn lifetime(grant: &Span<Mvcc>) -> Duration {
     match grant.call {
         MvccCall::Grant { seconds, .. } => Duration::from_secs(seconds.max(0).unsigned_abs()),
         _ => Duration::ZERO,
@@ -152,7 +147,6 @@ pub(super) fn check(case: &mut Case<'_>, timeline: &Timeline) -> Leases {
             }
         }
     }
-    check_expiry(case, &leases);
     leases
 }
 
@@ -182,42 +176,6 @@ fn learn_refusals(spans: &[Span<Mvcc>], timeline: &Timeline, leases: &mut Leases
             && let Some((revision, by)) = lowest[later]
         {
             lease.refused = lease.refused.into_iter().chain([(revision, at, by)]).min();
-        }
-    }
-}
-
-/// Finds keys whose leases should have expired long ago.
-fn check_expiry(case: &mut Case<'_>, leases: &Leases) {
-    let spans = case.spans();
-    // For each call, the time that has passed until it began; and that time at the last call without an answer.
-    let (mut clock, mut trouble) = (Vec::<Duration>::new(), Duration::ZERO);
-    let (mut last, mut troubled_until) = (Nanos(0), Nanos(0));
-    for (at, span) in spans.iter().enumerate() {
-        let now = clock.last().copied().unwrap_or_default() + span.start.since(last).min(PAUSE);
-        clock.push(now);
-        if !matches!(span.outcome, Outcome::Ok(_)) {
-            troubled_until = troubled_until.max(span.end.unwrap_or(Nanos(u64::MAX)));
-        }
-        if last < troubled_until {
-            trouble = now;
-        }
-        last = span.start;
-        let is_now = matches!(span.call, MvccCall::Range { revision: None, .. });
-        let answer = accepted(span).filter(|_| is_now);
-        for entry in answer.iter().flat_map(|it| it.found.iter().flatten()) {
-            if let Some(lease) = entry.lease.and_then(|id| leases.get(&id))
-                && let [grant] = lease.grants[..]
-                && precedes(&spans[grant], span)
-            {
-                let begun = spans.partition_point(|it| Some(it.invoked) < spans[grant].completed);
-                let quiet = now.saturating_sub(clock[begun].max(trouble));
-                if quiet.saturating_sub(lifetime(&spans[grant])) > GRACE {
-                    case.tell(OUTLIVED, &[grant, at], || {
-                        let (key, seconds) = (entry.key, quiet.as_secs());
-                        format!("Key {key} has that lease, and is still there after {seconds} s in which every call was answered.")
-                    });
-                }
-            }
         }
     }
 }

@@ -5,13 +5,16 @@
 //! - `states` compares each answer with the state at its revision.
 //! - `unanswered` checks the calls of unknown outcome that have a revision.
 //! - `leases` finds out when each lease can have ended, and whether a key outlived it.
+//! - `expiry` finds keys whose leases should have run out.
 //! - `deletions` looks for the cause of each deletion that no answer has told of.
 //! - `watches` compares each watch with the changes that it covers.
 //! - `refusals` decides whether a call had to be refused, and whether it could be.
+//! - `gaps` looks for revisions that nothing made, if the store has no other clients.
 //! - This file checks that revisions follow real time.
 //!
 //! The checker is **sound** if only the recorded calls change their keys and leases; others may change other keys. It assumes that a lease
-//! lasts for half of its time, and that it expires within five minutes after its time if no call fails meanwhile.
+//! lasts for half of its time, and that it expires within five minutes after its time if no call fails meanwhile; or within
+//! 30 seconds while the history ends with nothing but frequent reads.
 //!
 //! It is **incomplete** in three ways. If several calls of unknown outcome or leases may have deleted a key, it does not try their
 //! combinations. It knows less about a lease whose id is granted twice. A watch need not show the changes after its last one;
@@ -20,6 +23,8 @@
 //! The check takes O(n (k + u) log n) time for n calls on k keys, of which u have an unknown outcome.
 
 mod deletions;
+mod expiry;
+mod gaps;
 mod leases;
 mod refusals;
 mod states;
@@ -46,6 +51,14 @@ use crate::{
 #[non_exhaustive]
 pub struct RevisionOrder;
 
+/// The same for a store that has no other clients, and so must not skip a revision.
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct GaplessRevisions;
+
+/// The largest number of a watch's changes that a finding lists.
+const LISTED: usize = 6;
+
 /// A history, and what was found in it.
 struct Case<'h> {
     history: &'h History<Mvcc>,
@@ -66,7 +79,28 @@ fn may_precede(first: &Span<Mvcc>, second: &Span<Mvcc>) -> bool {
     may_have_happened && second.completed.is_none_or(|end| first.invoked < end)
 }
 
+/// Describes a call with its answer.
+fn describe(call: &MvccCall, answer: &MvccReturn) -> String {
+    match (call, answer.found.first().map(Vec::as_slice)) {
+        (MvccCall::Follow { .. }, Some(all @ [first, .., last])) if all.len() > LISTED => format!(
+            "{} → {} changes, from revision {} to {}",
+            Mvcc::describe_call(call),
+            all.len(),
+            first.changed,
+            last.changed
+        ),
+        _ => Mvcc::describe(call, answer),
+    }
+}
+
 impl<'h> Case<'h> {
+    fn new(history: &'h History<Mvcc>, property: &'static str) -> Self {
+        Self {
+            history,
+            findings: Findings::new(history, property),
+        }
+    }
+
     fn spans(&self) -> &'h [Span<Mvcc>] {
         self.history.spans()
     }
@@ -74,6 +108,26 @@ impl<'h> Case<'h> {
     /// Adds a finding. Its text lists the calls, and ends with `words`.
     fn tell(
         &mut self,
+        kind: (&'static str, &str),
+        calls: &[usize],
+        words: impl FnOnce() -> String,
+    ) {
+        self.add(true, kind, calls, words);
+    }
+
+    /// The same for a finding whose proof also needs the calls that it does not list.
+    fn tell_of_all(
+        &mut self,
+        kind: (&'static str, &str),
+        calls: &[usize],
+        words: impl FnOnce() -> String,
+    ) {
+        self.add(false, kind, calls, words);
+    }
+
+    fn add(
+        &mut self,
+        minimal: bool,
         (code, title): (&'static str, &str),
         calls: &[usize],
         words: impl FnOnce() -> String,
@@ -84,7 +138,7 @@ impl<'h> Case<'h> {
                 Outcome::Ok(answer) => format!(
                     "{}: {}. ",
                     capital(&history.place(*at)),
-                    Mvcc::describe(&history.span(*at).call, answer)
+                    describe(&history.span(*at).call, answer)
                 ),
                 _ => history.call(*at) + " ",
             };
@@ -96,7 +150,7 @@ impl<'h> Case<'h> {
                 explanation,
                 key: None,
                 confidence: CERTAIN,
-                minimal: true,
+                minimal,
             }
         });
     }
@@ -167,32 +221,61 @@ impl Checker<Mvcc> for RevisionOrder {
     }
 
     fn check(&self, history: &History<Mvcc>, _: Budget) -> Verdict {
-        let mut case = Case {
-            history,
-            findings: Findings::new(history, "revisions"),
-        };
-        let Some(timeline) = Timeline::new(&mut case) else {
-            return Verdict::Unknown(Cause::of("revisions/repeated-values"));
-        };
-        check_order(&mut case, &timeline);
-        let (compared, mut implied) = states::check(&mut case, &timeline);
-        implied.extend(unanswered::check(&mut case, &timeline));
-        let leases = leases::check(&mut case, &timeline);
-        let deleted = deletions::check(&mut case, &timeline, &leases, implied);
-        let (events, is_silent) = watches::check(&mut case, &timeline, &deleted);
-        let refused = refusals::check(&mut case, &timeline, &leases);
-        case.findings.or_else(|| match compared {
-            0 => Verdict::Unknown(Cause::of("revisions/nothing-read")),
-            _ if is_silent => Verdict::Unknown(Cause::of("revisions/silent-watches")),
-            _ => Verdict::Pass(evidence(
-                [
-                    ("revisions", timeline.revisions()),
-                    ("entries compared", compared),
-                    ("events compared", events),
-                    ("refusals", refused),
-                ],
-                Vec::new(),
-            )),
-        })
+        judge(history, false)
     }
+}
+
+impl Checker<Mvcc> for GaplessRevisions {
+    fn name(&self) -> &str {
+        "revisions"
+    }
+
+    fn decides(&self) -> String {
+        RevisionOrder.decides() + "; no revision is skipped"
+    }
+
+    fn limits(&self) -> &'static str {
+        RevisionOrder.limits()
+    }
+
+    fn check(&self, history: &History<Mvcc>, _: Budget) -> Verdict {
+        judge(history, true)
+    }
+}
+
+fn judge(history: &History<Mvcc>, is_alone: bool) -> Verdict {
+    let mut case = Case::new(history, "revisions");
+    let Some(timeline) = Timeline::new(&mut case) else {
+        return Verdict::Unknown(Cause::of("revisions/repeated-values"));
+    };
+    check_order(&mut case, &timeline);
+    let (compared, mut implied) = states::check(&mut case, &timeline);
+    implied.extend(unanswered::check(&mut case, &timeline));
+    let leases = leases::check(&mut case, &timeline);
+    let is_overdue = expiry::check(&mut case, &leases);
+    let deleted = deletions::check(&mut case, &timeline, &leases, implied);
+    let (events, is_silent) = watches::check(&mut case, &timeline, &deleted);
+    let refused = refusals::check(&mut case, &timeline, &leases);
+    let otherwise = || match compared {
+        0 => Verdict::Unknown(Cause::of("revisions/nothing-read")),
+        _ if is_silent => Verdict::Unknown(Cause::of("revisions/silent-watches")),
+        _ if is_overdue => Verdict::Unknown(Cause::of("revisions/lease-overdue")),
+        _ => Verdict::Pass(evidence(
+            [
+                ("revisions", timeline.revisions()),
+                ("entries compared", compared),
+                ("events compared", events),
+                ("refusals", refused),
+            ],
+            Vec::new(),
+        )),
+    };
+    // Most other findings leave a gap, too.
+    case.findings.or_else(|| {
+        let mut case = Case::new(history, "gapless");
+        if is_alone {
+            gaps::check(&mut case, &timeline, &leases);
+        }
+        case.findings.or_else(otherwise)
+    })
 }

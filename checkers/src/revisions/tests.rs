@@ -6,6 +6,10 @@ use super::*;
 
 /// Returns the codes of the findings, or the verdict, for calls that follow each other, with `gap` milliseconds for each.
 fn judged_every(gap: u64, calls: &[String]) -> String {
+    judged_by(&RevisionOrder, gap, calls)
+}
+
+fn judged_by(checker: &dyn Checker<Mvcc>, gap: u64, calls: &[String]) -> String {
     let mut column = 0;
     let lines = calls.iter().enumerate().map(|(at, call)| {
         let line = format!("p{at:03}: {}|{call}|\n", " ".repeat(column));
@@ -19,9 +23,10 @@ fn judged_every(gap: u64, calls: &[String]) -> String {
         span.end = Some(Nanos(span.start.0 + 1_000_000));
     }
     let history = History::of_spans(history::Nodes::default(), spans);
-    match RevisionOrder.check(&history, Budget::default()) {
+    match checker.check(&history, Budget::default()) {
         Verdict::Fail(found) => Vec::from_iter(found.into_iter().map(|it| it.code)).join(" "),
         Verdict::Unknown(cause) if cause.code == "revisions/silent-watches" => "silent".to_owned(),
+        Verdict::Unknown(cause) if cause.code == "revisions/lease-overdue" => "overdue".to_owned(),
         _ => "fine".to_owned(),
     }
 }
@@ -263,11 +268,11 @@ fn a_lease_ends_neither_early_nor_never() {
     assert_eq!(judged_every(400, &early), "lost-write");
     let mut late = vec![grant(2, 1), create(1, 90, 2)];
     late.extend(vec![read(2, &[new(1, 90, 2)]); 20]);
-    assert_eq!(judged_every(10_000, &late), "fine");
+    assert_eq!(judged_every(10_000, &late), "overdue");
     assert_eq!(judged_every(20_000, &late), "lease-outlived");
     assert_eq!(judged_every(3_600_000, &late[..3]), "fine");
     late[10] = lost(&put(7, 1));
-    assert_eq!(judged_every(20_000, &late), "fine");
+    assert_eq!(judged_every(20_000, &late), "overdue");
 }
 
 #[test]
@@ -280,4 +285,54 @@ fn silent_watches_are_no_evidence() {
     assert_eq!(of(&[follow(2, &both[..1]), create(3, 3, 4)]), "fine");
     assert_eq!(of(&[follow(2, &both[..1])]), "silent");
     assert_eq!(of(&[follow(2, &[]), follow(2, &both)]), "fine");
+}
+
+#[test]
+fn the_final_reads_give_a_lease_30_seconds_in_which_none_fails() {
+    let mut calls = vec![grant(2, 1), create(1, 90, 2)];
+    calls.extend(vec![read(2, &[new(1, 90, 2)]); 40]);
+    assert_eq!(judged(&calls), "lease-outlived");
+    assert_eq!(judged(&calls[..30]), "fine");
+    assert_eq!(judged(&[&calls[..], &[create(2, 1, 3)]].concat()), "fine");
+    calls[20] = lost(r#"range {"from":0,"to":5}"#);
+    assert_eq!(judged(&calls), "overdue");
+    calls.push(read(3, &[]));
+    assert_eq!(judged(&calls), "fine");
+}
+
+#[test]
+fn without_other_clients_each_revision_needs_a_cause_of_its_own() {
+    let kept = [new(1, 90, 2)];
+    for (cause, last, right) in [
+        (lost(&put(7, 1)), read(3, &kept), "fine"),
+        (lost(&put(7, 1)), read(4, &kept), "revision-skipped"),
+        (lost(&put(1, 1)), read(3, &kept), "revision-skipped"),
+        (lost(&put(2, 1)), read(3, &kept), "revision-skipped"),
+        (delete(1, 1), read(3, &[]), "fine"),
+        (delete(2, 7), read(3, &kept), "revision-skipped"),
+        (revoke(3), read(3, &[]), "fine"),
+        (revoke(3), read(4, &[]), "revision-skipped"),
+    ] {
+        let calls = [grant(3600, 1), create(1, 90, 2), cause, last];
+        assert_eq!(
+            judged_by(&GaplessRevisions, 1000, &calls),
+            right,
+            "{calls:?}"
+        );
+        assert_eq!(judged(&calls), "fine");
+    }
+}
+
+#[test]
+fn a_finding_does_not_list_the_changes_of_a_long_watch() {
+    let (mut answer, watch) = (
+        MvccReturn::default(),
+        MvccCall::Follow {
+            from: 0,
+            to: 1,
+            revision: 0,
+        },
+    );
+    answer.found = vec![vec![Default::default(); 300]];
+    assert!(describe(&watch, &answer).ends_with("→ 300 changes, from revision 0 to 0"));
 }

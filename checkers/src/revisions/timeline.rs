@@ -227,14 +227,14 @@ impl Timeline {
         entry: &MvccEntry,
         put: Option<(usize, Option<i64>)>,
     ) {
-        let (spans, key) = (case.spans(), entry.key);
+        let (spans, key, value) = (case.spans(), entry.key, entry.value.unwrap_or_default());
         let Some((by, lease)) = put.filter(|(by, _)| {
             spans[at]
                 .completed
                 .is_none_or(|end| spans[*by].invoked < end)
         }) else {
             return case.tell(("phantom-value", "value from nowhere"), &[at], || {
-                format!("Nobody had tried to put that value into key {key}.")
+                format!("Nobody had tried to put {value} into key {key}.")
             });
         };
         if matches!(spans[by].outcome, Outcome::Info(_)) && !self.placed.contains_key(&by) {
@@ -243,7 +243,7 @@ impl Timeline {
         if !self.placed.contains_key(&by) {
             let words = || {
                 format!(
-                    "Only the first call puts that value into key {key}, and it was not to have an effect."
+                    "Only the first call puts {value} into key {key}, and it was not to have an effect."
                 )
             };
             return case.tell(
@@ -264,7 +264,7 @@ impl Timeline {
                 },
             ) = (self.placed[&by].0, known.unwrap_or_default());
             case.tell(WRONG_ENTRY, &[by, at], || match known {
-                None => format!("The first call put that value into key {key} at revision {revision}."),
+                None => format!("The first call put {value} into key {key} at revision {revision}, and not at {}.", entry.changed),
                 Some(_) => format!(
                     "The put made version {version} of key {key}, created at revision {created}, with the lease {lease:?}. The second call found \
                      version {}, created at revision {}, with the lease {:?}.",

@@ -55,7 +55,7 @@ pub(super) fn check(case: &mut Case<'_>, timeline: &Timeline, implied: &[Deletio
     (count, is_due && count == 0 || has_reached == Some(false))
 }
 
-fn may_change(span: &Span<Mvcc>) -> bool {
+pub(super) fn may_change(span: &Span<Mvcc>) -> bool {
     !matches!(span.call, MvccCall::Range { .. } | MvccCall::Follow { .. })
 }
 
@@ -73,15 +73,14 @@ fn watch(
     ((from, to), first): ((i64, i64), i64),
     events: &[MvccEntry],
 ) {
-    let shown = BTreeSet::from_iter(events.iter().map(|event| (event.key, event.changed)));
-    let is_asked = |event: &MvccEntry| (from..=to).contains(&event.key) && event.changed >= first;
-    if shown.len() < events.len()
-        || !events.iter().all(is_asked)
-        || !events.is_sorted_by_key(|event| event.changed)
-    {
-        return case.tell(WRONG_EVENT, &[at], || {
-            "The changes are not those that were asked for, each once and in order.".to_owned()
+    let (mut shown, mut reached) = (BTreeSet::new(), first);
+    for &MvccEntry { key, changed, .. } in events {
+        if !(from..=to).contains(&key) || changed < reached || !shown.insert((key, changed)) {
+            return case.tell(WRONG_EVENT, &[at], || {
+            format!("The change of key {key} at revision {changed} was not asked for, came twice, or came out of order.")
         });
+        }
+        reached = changed;
     }
     let Some(last) = events.last().map(|event| event.changed) else {
         return;

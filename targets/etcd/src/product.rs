@@ -96,7 +96,9 @@ impl kit::Product for Product {
         access.padding = release.padding();
         etcd.release = release;
         let compact = options.compact.or(Some(true));
-        let service = serving(etcd, access, Options { compact, ..options });
+        // Nobody else writes to members that schism has started.
+        let service =
+            serving(etcd, access, Options { compact, ..options }).promising::<Revisions>("gapless");
         Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 

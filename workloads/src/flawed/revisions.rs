@@ -1,5 +1,7 @@
 //! A store with revisions, and flaws that etcd has had or could have.
 
+mod brute_force;
+
 use std::collections::BTreeMap;
 
 use checkers::Verdict;
@@ -15,10 +17,12 @@ use crate::{Revisions, Workload as _, reading::Assumed};
 
 /// No flaw: an operator compacts the store, too.
 const OPERATED: &str = "an operator compacts";
+/// No flaw either: a clock is as fast as the checker allows.
+const HASTY: &str = "leases last half of their time";
 
 const SECOND: u64 = 1_000_000_000;
 
-#[derive(Clone)]
+#[derive(Debug, Clone)]
 pub(super) struct Store {
     flaw: &'static str,
     revision: i64,
@@ -101,7 +105,7 @@ impl Store {
                 } else {
                     entry.created
                 };
-                entry.version += 1 + i64::from(self.flaw == "counts twice" && value % 400 == 0);
+                entry.version += 1 + i64::from(self.flaw == "counts twice" && value % 400 == 4);
                 self.changes.push(entry);
             }
             MvccCall::DeleteRange { .. } => self.delete(&found),
@@ -127,12 +131,16 @@ impl Store {
             MvccCall::Compact { revision } if revision <= self.compacted => {
                 return Err(MvccRefusal::Compacted);
             }
+            MvccCall::Compact { revision } if revision > self.revision => {
+                return Err(MvccRefusal::Future);
+            }
             MvccCall::Compact { revision } => self.compacted = revision,
             MvccCall::Grant { lease, seconds } => {
-                let second = if self.flaw == "leases end early" {
-                    SECOND / 100
-                } else {
-                    SECOND
+                let second = match self.flaw {
+                    "leases end early" => SECOND / 100,
+                    "leases never end" => SECOND * 1000,
+                    HASTY => SECOND / 2,
+                    _ => SECOND,
                 };
                 self.leases
                     .entry(lease)
@@ -205,6 +213,7 @@ impl Store {
                 self.changes.retain(|it| it.changed < last);
                 self.revision -= 1;
             }
+            "skips a revision" => self.revision += 1,
             "restart forgets leases" => self.leases.clear(),
             OPERATED | "compacts one too many" => self.compacted = last,
             "loses the last change" => self.changes.retain(|it| it.changed < last),
@@ -280,15 +289,28 @@ fn any_call(rng: &mut Rng, store: &Store, value: i64) -> MvccCall {
 /// Returns a short history in which many answers are lost. Such a call takes effect at any later time, or never. Leases expire, and
 /// their ids are granted again. Watches end early. With some seeds, others write other keys.
 fn rough(seed: u64, flaw: &'static str) -> History<Mvcc> {
+    rough_for(150, seed, flaw)
+}
+
+fn has_others(seed: u64) -> bool {
+    seed % 3 == 2
+}
+
+fn cases() -> u64 {
+    std::env::var("SCHISM_PROPERTY_CASES").map_or(1000, |it| it.parse().expect("a number"))
+}
+
+/// The same, with three seconds in so many steps.
+fn rough_for(ticks: u64, seed: u64, flaw: &'static str) -> History<Mvcc> {
     let (mut rng, mut store) = (Seed(seed).rng(), Store::new(flaw));
     let (losses, others) = (
         [0.0, 0.1, 0.3, 0.6][seed as usize % 4],
-        [0.0, 0.0, 0.2][seed as usize % 3],
+        if has_others(seed) { 0.2 } else { 0.0 },
     );
     let mut spans: Vec<Span<Mvcc>> = Vec::new();
     let (mut sent, mut open, mut index) = (Vec::new(), Vec::new(), 0);
-    for tick in 0..150 {
-        let now = Nanos(tick * SECOND / 50);
+    for tick in 0..ticks {
+        let now = Nanos(tick * 3 * SECOND / ticks);
         store.expire(now);
         store.revision += i64::from(rng.random_bool(others));
         let at = spans.len();
@@ -341,10 +363,13 @@ fn rough(seed: u64, flaw: &'static str) -> History<Mvcc> {
 
 #[test]
 fn lost_answers_leases_and_other_clients_raise_no_false_alarm() {
-    let cases =
-        std::env::var("SCHISM_PROPERTY_CASES").map_or(1000, |it| it.parse().expect("a number"));
-    for seed in 0..cases {
-        if let Verdict::Fail(found) = verdict::<Revisions>(&rough(seed, ""), "revisions") {
+    for seed in 0..cases() {
+        let level = if has_others(seed) {
+            "revisions"
+        } else {
+            "gapless"
+        };
+        if let Verdict::Fail(found) = verdict::<Revisions>(&rough(seed, ""), level) {
             panic!("seed {seed}: {}", found[0].explanation);
         }
     }
@@ -363,6 +388,22 @@ fn flaws_of_leases_are_found_among_lost_answers() {
             _ => false,
         };
         assert!((0..500).any(is_found), "{flaw}: {code}");
+    }
+}
+
+#[test]
+fn every_run_shows_a_wrong_time_of_leases_and_skipped_revisions() {
+    for (flaw, level, right) in [
+        ("leases never end", "revisions", "lease-outlived"),
+        ("leases end early", "revisions", "wrongly-refused"),
+        ("skips a revision", "gapless", "revision-skipped"),
+        ("skips a revision", "revisions", "pass"),
+    ] {
+        let mut found = codes::<Revisions>(level, |seed| run(seed, flaw));
+        assert!(
+            found.remove(right) && !found.contains("pass"),
+            "{flaw}: {found:?}"
+        );
     }
 }
 
@@ -391,9 +432,9 @@ fn an_excerpt_has_the_calls_that_explain_its_entries() {
 
 #[test]
 fn a_correct_store_passes_and_each_flaw_is_found() {
-    for correct in ["", OPERATED] {
+    for correct in ["", OPERATED, HASTY] {
         assert_eq!(
-            Vec::from_iter(codes::<Revisions>("revisions", |seed| run(seed, correct))),
+            Vec::from_iter(codes::<Revisions>("gapless", |seed| run(seed, correct))),
             ["pass"]
         );
     }
