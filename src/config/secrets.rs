@@ -1,9 +1,9 @@
 //! Keeps secrets out of the layers of a configuration, which runs record. When a layer is added, each secret in it is replaced with
 //! a reference to a variable. The references are resolved only in the [`Config`](super::Config) that a run uses.
 
-use files::secrets;
+use files::secrets::{self, spot};
 use serde_yaml::Value;
-use subject::{passwords, passwords::spot};
+use subject::passwords;
 
 /// The keys of `target` that have their own rules for secrets, or that a record needs as they are.
 const APART: [&str; 4] = ["adapter", "at", "user", "password"];

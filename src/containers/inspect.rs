@@ -106,7 +106,7 @@ impl Found {
     pub(super) fn note_secrets(&self) {
         let variables = self.config.env.iter().flatten();
         let variables = BTreeMap::from_iter(variables.filter_map(|it| it.split_once('=')));
-        subject::passwords::note_containers(&(variables, &self.args));
+        files::secrets::note_containers(&(variables, &self.args));
     }
 
     /// Returns the name of the container.

@@ -6,10 +6,10 @@
 use std::{fs, os::unix::fs::PermissionsExt as _, path::Path};
 
 use adapter::AdapterFile;
-use files::secrets;
+use files::{secrets, secrets::spot};
 use runner::store::RunDir;
 use serde_yaml::Value;
-use subject::{passwords::spot, record::ADAPTER_COPY};
+use subject::record::ADAPTER_COPY;
 
 use super::adapter_files;
 

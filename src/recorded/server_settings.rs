@@ -50,7 +50,7 @@ fn without_secrets(text: &str) -> String {
         LazyLock::new(|| Regex::new(r#"[^\s=:,"'<>{}]+|\n"#).expect("the pattern is valid"));
     let mut before = String::new();
     // These are the passwords that a target has drawn for its cluster, as in the URLs of its peers.
-    let drawn = subject::passwords::spot::in_source(text).into_iter();
+    let drawn = secrets::spot::in_source(text).into_iter();
     let text = drawn.fold(text.to_owned(), |text, it| text.replace(&it, secrets::BLOT));
     let text = secrets::quoted(&text);
     let blotted = WORD.replace_all(&text, |found: &regex::Captures<'_>| {

@@ -23,7 +23,7 @@ done
 tar -C root --sort=name --mtime=@0 -cf layer.tar .
 cat >config.json <<END
 { "architecture": "$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')", "os": "linux",
-  "config": { ${SETTINGS:-} "Env": ["PATH=/usr/bin${MORE_PATH:-}", "FROM_IMAGE=$name"], "Cmd": $command },
+  "config": { ${SETTINGS:-} "Env": ["PATH=/usr/bin${MORE_PATH:-}", "FROM_IMAGE=$name"${MORE_ENV:-}], "Cmd": $command },
   "rootfs": { "type": "layers", "diff_ids": ["sha256:$(sha256sum layer.tar | cut -d ' ' -f 1)"] } }
 END
 printf '[{ "Config": "config.json", "RepoTags": ["%s:latest"], "Layers": ["layer.tar"] }]' "$name" >manifest.json

@@ -2,6 +2,7 @@
 # Writes NAME.tar, an image of a server of this machine, for each NAME in the arguments.
 #   etcd, etcd-new    no shell, a user that is not root, and a volume
 #   postgres          like the official image: its entry point starts as root, fills the volume, and changes the user
+#   leaky             has secrets, and prints them, its variables and /mounted, also into its volume; then runs etcd, but only once
 #   redis             the programs in the folder $REDIS, or else those of this machine
 # shellcheck disable=SC2016
 set -euo pipefail
@@ -31,6 +32,18 @@ exec "$@" -D $data -c listen_addresses="*"'
       cp -r --parents /usr/share/postgresql/15 /usr/share/zoneinfo .
       printf "root:x:0:0::/root:\npostgres:x:999:999::/var/lib/postgresql:\n" >etc/passwd && echo postgres:x:999: >etc/group' \
     "$image" lab/postgres '["postgres"]' sh id chown setpriv sync $pg/bin/{postgres,initdb,pg_basebackup,psql} $pg/lib/{plpgsql,dict_snowball,libpqwalreceiver}.so
+}
+
+leaky() {
+  export ENTRY_POINT='#!/bin/sh
+{ echo "$@"; env; grep -rh "" /mounted; } | tee -a /data/told
+sync /data/told /data
+[ ! -e /data/member ] || exit 1
+# The log has 128 MB, which would make the archive slow to search.
+exec etcd --data-dir /data --wal-dir /dev/shm/wal --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://db:2379'
+  SETTINGS='"Entrypoint": ["entry-point"], "Volumes": { "/data": {} },' MORE_ENV=', "DB_PASSWORD=pl4nted-4", "BACKUP=s3://me:pl4nted-5@nowhere"' \
+    FILL='echo "$ENTRY_POINT" >usr/bin/entry-point && chmod +x usr/bin/entry-point && ln -s usr/bin bin' \
+    "$image" lab/leaky '["--token", "pl4nted-6"]' sh env grep tee sync etcd
 }
 
 redis() {

@@ -167,23 +167,42 @@ fn the_members_of_a_compose_file_run_in_a_lab() {
 
 #[test]
 #[ignore = "needs root, sshd, nft, etcd, etcdctl and docker-compose"]
-fn the_secrets_of_a_compose_file_reach_no_record() {
-    let (shell, _alone) = with_images(&["etcd"]);
-    // etcd logs the variables that it does not know.
+fn the_secrets_of_a_compose_file_its_image_and_its_mounts_reach_no_record() {
+    let (shell, _alone) = with_images(&["leaky"]);
     let compose = "services:
   db:
-    image: ./etcd.tar
-    command: --data-dir /var/lib/etcd --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://db:2379
+    image: ./leaky.tar
     env_file: more.env
-    environment: { ETCD_ROOT_PASSWORD: pl4nted-1, ETCD_OTHER_PASSWORD: '${OTHER}' }
+    environment: { ROOT_PASSWORD: pl4nted-1, OTHER_PASSWORD: '${OTHER}' }
+    volumes: ['./mounted:/mounted:ro']
 ";
-    shell.write("compose.yaml", compose);
-    shell.write(".env", "OTHER=pl4nted-2\n");
-    shell.write("more.env", "ETCD_BACKUP_URL=s3://me:pl4nted-3@nowhere\n");
-    let run = "run etcd --compose compose.yaml --lab 1 --faults none --time 2s --rate 40/s";
-    shell.judged(&Vec::from_iter(run.split(' '))).code(0);
+    let config = "
+target: etcd
+cluster: { compose: compose.yaml, lab: 1 }
+run: { time: 3s, rate: 40/s, settle: 1s, synced_start: true }
+schedule: { script: [{ at: 1s, inject: lose-unsynced, for: 500ms }] }
+";
+    fs::create_dir_all(shell.path().join("mounted/sql")).expect("writable");
+    for (file, text) in [
+        ("compose.yaml", compose),
+        ("schism.yaml", config),
+        (".env", "OTHER=pl4nted-2\n"),
+        ("more.env", "BACKUP_URL=s3://me:pl4nted-3@nowhere\n"),
+        ("mounted/sql/1.sql", "CREATE USER a PASSWORD 'pl4nted-7';\n"),
+        ("mounted/db.conf", "requirepass pl4nted-8 # for all\n"),
+        ("mounted/db_password.txt", "pl4nted-9\n"),
+    ] {
+        shell.write(file, text);
+    }
+    let said = shell.judged(&["run"]).code(1);
+    assert!(!(said.out + &said.err).contains("pl4nted"));
     let files = files_without(&shell.path().join("runs"), &["pl4nted"]);
-    were_redacted(&files, &["schism-compose.log"]);
+    were_redacted(&files, &["schism-compose.log", "report.html", "bug.md"]);
+    let archive = files.iter().find(|it| it.0.ends_with("data-n1.tar.zst"));
+    assert_eq!(
+        archive.expect("an archive").1.matches("*********").count(),
+        9
+    );
 }
 
 mod nightly {

@@ -16,7 +16,10 @@ use crate::{
         pods::{Pods, lock_addresses},
         root,
     },
-    support::{eventually, needs},
+    support::{
+        eventually, needs,
+        planted::{files_without, were_redacted},
+    },
 };
 
 /// Three members of etcd at the addresses of the pods. Dropping this value kills them.
@@ -86,6 +89,8 @@ fn a_container_that_aborts_in_a_pod_fails_the_run() {
     let crash = crash(&pods.read("verdict.json"));
     assert!(crash.contains("etcd-1"), "{crash}");
     assert!(pods.read("nodes/etcd-1/container.log").contains("SIGABRT"));
+    let files = files_without(&pods.shell.path().join("runs"), &["pl4nted"]);
+    were_redacted(&files, &["container.log"]);
 }
 
 const LONG: &str = "

@@ -1,4 +1,4 @@
-//! Looks for planted secrets in all files of a folder, also in the compressed data of reports.
+//! Looks for planted secrets in all files of a folder, also in the compressed data of reports and in archives.
 
 use std::{collections::BTreeMap, fs, io::Read as _, path::Path};
 
@@ -7,7 +7,7 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 /// Returns the text of a file, followed by that of all compressed data in it.
 fn text_of(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);
-    let mut unpacked = Vec::new();
+    let mut unpacked = zstd::decode_all(bytes).unwrap_or_default();
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"+/=".contains(c));
     for packed in words.filter_map(|word| STANDARD.decode(word).ok()) {
         // Most words are not compressed data.

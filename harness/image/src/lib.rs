@@ -78,10 +78,13 @@ impl Image {
         };
         let image = source::unpacked(cache, source, tell)
             .and_then(|folder| Self::at(folder, name.unwrap_or(source)));
-        for (name, value) in image.iter().flat_map(Self::environment) {
-            if files::secrets::is_named(name, value) {
-                files::secrets::note(value);
-            }
+        if let Ok(image) = &image {
+            let variables = std::collections::BTreeMap::from_iter(image.environment());
+            files::secrets::note_containers(&(
+                variables,
+                image.config.entrypoint(),
+                image.config.cmd(),
+            ));
         }
         image.map_err(|error| match error {
             Error::Refused(why) => Error::Refused(about(why)),

@@ -4,14 +4,12 @@
 //! of an environment variable, such as `SCHISM_PASSWORD`. This process remembers the secret, and hands it to the cases of a campaign in
 //! that variable. A later command that runs the recorded configuration, such as `schism repro`, needs the variable from the user.
 
-pub mod spot;
-
 use std::{
     path::Path,
     sync::{Mutex, MutexGuard, Once, PoisonError},
 };
 
-use files::secrets;
+use files::secrets::{self, spot};
 use percent_encoding::percent_decode_str;
 
 /// The variable for the first password. Further ones get the suffixes `_2`, `_3` and so on.
@@ -77,12 +75,6 @@ pub fn note_adapter(path: &Path) {
     let written = spot::in_yaml(&files::from_yaml(&text).unwrap_or_default());
     let all = written.into_iter().chain(spot::referred_to(&text));
     all.for_each(|secret| secrets::note(&secret));
-}
-
-/// Notes the secrets in a description of containers: a Compose file, or what an engine says about their variables and commands.
-pub fn note_containers(described: &impl serde::Serialize) {
-    let described = serde_yaml::to_value(described).unwrap_or_default();
-    (spot::in_yaml(&described).iter()).for_each(|secret| secrets::note(secret));
 }
 
 /// Returns true if a URL names a variable or a file in place of a password.

@@ -11,7 +11,7 @@ use std::{
 
 use image::Image;
 use serde_json::Value;
-use subject::{exit::Failure, passwords};
+use subject::exit::Failure;
 
 use self::service::{Bound, Carried, Service};
 use super::{
@@ -52,7 +52,7 @@ impl Members {
         let text = project::said(&machine, &engine::compose(&machine, &path)?, &["config"])?;
         let refused = |why: String| Failure::usage(format!("{}: {why}", named.display()));
         let file: Value = serde_yaml::from_str(&text).map_err(|e| refused(e.to_string()))?;
-        passwords::note_containers(&file["services"]);
+        files::secrets::note_containers(&file["services"]);
         let services = Service::all(&file);
         let found = Vec::from_iter(services.iter().map(Service::found));
         let size = match cluster.lab {

@@ -2,14 +2,13 @@
 //! of Compose prints the short forms of volumes and ports, and version 2 the long ones.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, VecDeque},
     path::{Path, PathBuf},
 };
 
-use files::secrets;
+use files::secrets::{self, spot};
 use image::Container;
 use serde_json::{Value, json};
-use subject::passwords::spot;
 
 use crate::containers::inspect::Found;
 
@@ -64,18 +63,24 @@ impl Bound {
     pub(super) fn note_secrets(&self) {
         /// The size in bytes above which a file is taken for data.
         const LARGEST: u64 = 1 << 20;
-        let within = std::fs::read_dir(&self.from)
-            .into_iter()
-            .flatten()
-            .flatten();
-        let all = within.map(|it| it.path()).chain([self.from.clone()]);
-        let is_small = |it: &PathBuf| {
-            it.metadata()
+        /// The number of files and folders that are looked at, the outermost first.
+        const MOST: usize = 1000;
+        let mut left = VecDeque::from([(self.from.clone(), PathBuf::from(&self.to))]);
+        for _ in 0..MOST {
+            let Some((from, to)) = left.pop_front() else {
+                break;
+            };
+            let within = std::fs::read_dir(&from).into_iter().flatten().flatten();
+            left.extend(within.map(|it| (it.path(), to.join(it.file_name()))));
+            if from
+                .metadata()
                 .is_ok_and(|it| it.is_file() && it.len() <= LARGEST)
-        };
-        for text in all.filter(is_small).flat_map(std::fs::read_to_string) {
-            let whole = self.to.starts_with("/run/secrets/").then(|| text.clone());
-            (spot::in_source(&text).into_iter().chain(whole)).for_each(|it| secrets::note(&it));
+                && let Ok(bytes) = std::fs::read(&from)
+                && !bytes.contains(&0)
+            {
+                let found = spot::in_mounted(&to, &String::from_utf8_lossy(&bytes));
+                found.iter().for_each(|it| secrets::note(it));
+            }
         }
     }
 }

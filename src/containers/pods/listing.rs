@@ -59,6 +59,7 @@ struct Owner {
 #[serde(rename_all = "camelCase", default)]
 struct Spec {
     containers: Vec<Part>,
+    init_containers: Vec<Part>,
     volumes: Vec<BTreeMap<String, Value>>,
     host_network: bool,
     share_process_namespace: bool,
@@ -81,6 +82,17 @@ pub(super) struct Part {
     ports: Vec<Port>,
     liveness_probe: Option<Value>,
     volume_mounts: Vec<Mount>,
+    env: Vec<Variable>,
+    command: Vec<String>,
+    args: Vec<String>,
+}
+
+/// A variable. Its value is empty if it comes from elsewhere, such as a Secret.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+struct Variable {
+    name: String,
+    value: String,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -127,10 +139,24 @@ pub(super) fn list(kubectl: &Kubectl, selector: &str) -> Result<Vec<Pod>, Failur
     let List { mut items } = serde_json::from_slice(&said.stdout)
         .map_err(|e| Failure::infrastructure(format!("cannot parse kubectl's output: {e}")))?;
     items.retain(|pod| !["Succeeded", "Failed"].contains(&pod.status.phase.as_str()));
+    items.iter().for_each(Pod::note_secrets);
     Ok(items)
 }
 
 impl Pod {
+    /// Notes the secrets in the variables and commands of the containers, which their logs may have too.
+    fn note_secrets(&self) {
+        for part in self
+            .spec
+            .containers
+            .iter()
+            .chain(&self.spec.init_containers)
+        {
+            let variables = BTreeMap::from_iter(part.env.iter().map(|it| (&it.name, &it.value)));
+            files::secrets::note_containers(&(variables, &part.command, &part.args));
+        }
+    }
+
     /// Returns the name of the pod.
     pub(super) fn name(&self) -> &str {
         &self.metadata.name

@@ -12,6 +12,7 @@
 mod json;
 mod names;
 mod secret;
+pub mod spot;
 #[cfg(test)]
 mod tests;
 
@@ -131,6 +132,12 @@ fn spliced(
 /// Remembers a secret until this process ends.
 pub fn note(secret: &str) {
     known_mut().note(secret);
+}
+
+/// Remembers the secrets in a description of containers: a Compose file, or the variables and commands of an image, a container or a pod.
+pub fn note_containers(described: &impl serde::Serialize) {
+    let described = serde_yaml::to_value(described).unwrap_or_default();
+    spot::in_yaml(&described).iter().for_each(|it| note(it));
 }
 
 /// Remembers a text that records need as it is, such as the name of a node, or a pattern for lines of logs.

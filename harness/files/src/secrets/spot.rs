@@ -1,11 +1,12 @@
 //! Spots secrets by their names: in YAML, in commands, in URLs, in programs and in the environment.
 
-use std::sync::LazyLock;
+use std::{path::Path, sync::LazyLock};
 
-use files::secrets::{is_distinctive, is_name, is_named};
 use percent_encoding::percent_decode_str;
 use regex::Regex;
 use serde_yaml::Value;
+
+use super::{is_distinctive, is_name, is_named};
 
 fn pattern(text: &str) -> Regex {
     Regex::new(text).expect("a constant pattern")
@@ -163,8 +164,28 @@ pub fn in_settings(text: &str) -> Vec<String> {
     values.chain(in_source(text)).collect()
 }
 
+/// Returns the secrets in a file that a container has at this path.
+pub fn in_mounted(path: &Path, text: &str) -> Vec<String> {
+    const SETTINGS: [&str; 7] = ["cfg", "cnf", "conf", "env", "ini", "properties", "toml"];
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let mut found = in_source(text);
+    if path.starts_with("/run/secrets")
+        || is_name(name.trim_end_matches(".txt")) && text.trim().lines().count() == 1
+    {
+        found.push(text.to_owned());
+    }
+    if name
+        .rsplit_once('.')
+        .is_some_and(|it| SETTINGS.contains(&it.1))
+    {
+        let lines = text.lines().filter_map(|line| line.split('#').next());
+        found.extend(lines.flat_map(|line| in_settings(line.trim())));
+    }
+    found
+}
+
 /// Returns the values of the variables to which a text refers.
-pub(super) fn referred_to(text: &str) -> impl Iterator<Item = String> {
+pub fn referred_to(text: &str) -> impl Iterator<Item = String> {
     let references = REFERENCE.captures_iter(text);
     let values = references.filter_map(|it| std::env::var(&it[1]).ok());
     // A variable may hold a whole header, of which a server quotes only the token.
@@ -172,7 +193,7 @@ pub(super) fn referred_to(text: &str) -> impl Iterator<Item = String> {
 }
 
 /// Returns the secrets among these environment variables. Programs that schism starts inherit the variables, and may print them.
-pub(super) fn in_variables(all: impl Iterator<Item = (String, String)>) -> Vec<String> {
+pub fn in_variables(all: impl Iterator<Item = (String, String)>) -> Vec<String> {
     let mut found = Vec::new();
     for (name, value) in all {
         found.extend(LOGIN.captures_iter(&value).map(|it| it[1].to_owned()));
@@ -240,6 +261,20 @@ options: { password: { default: first, about: what to log in with } }
 "#;
         let found = in_yaml(&serde_yaml::from_str(commands).unwrap());
         assert_eq!(sorted(found), ["fig", "it's", "plum"]);
+    }
+
+    #[test]
+    fn the_name_of_a_mounted_file_tells_how_to_read_it() {
+        let settings = "# the password is\nrequirepass plum # or none\n";
+        for (path, text, found) in [
+            ("/etc/db.conf", settings, &["plum"][..]),
+            ("/init.sh", settings, &[]),
+            ("/db_password.txt", "fig", &["fig"]),
+            ("/run/secrets/db", "fig", &["fig"]),
+            ("/myid", "fig", &[]),
+        ] {
+            assert_eq!(sorted(in_mounted(Path::new(path), text)), found, "{path}");
+        }
     }
 
     #[test]
