@@ -6,7 +6,7 @@
 //! ```
 //! `order` describes the requested run. `releases` fetches the server, `provision` creates or finds the nodes, and `refuse` rejects workloads and faults that cannot
 //! work with the target. `start` starts the system, `drive` runs the workload and the faults, and `heal` undoes the faults.
-//! `patience` and `overload` say how long `heal` waits, and whether the machine was too busy. `watch` records what happens to the nodes meanwhile. `judge` checks the records, and `seal` writes the verdict of a run that ended early.
+//! `patience` and `overload` say how long `heal` waits, and whether the machine was too busy. `watch` records what happens to the nodes meanwhile, and `whereabouts` where their data is. `judge` checks the records, and `seal` writes the verdict of a run that ended early.
 //! With `schedule: crashes`, the module `crashes` takes the place of `start`, `drive` and `heal`.
 //!
 //! The recorded calls are always checked, even if an earlier step failed. Errors are reported separately from findings. The
@@ -37,6 +37,7 @@ mod story;
 pub(crate) mod survey;
 mod sweep;
 mod watch;
+mod whereabouts;
 
 use std::{
     path::{Path, PathBuf},

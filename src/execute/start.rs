@@ -11,7 +11,10 @@ use subject::{
     record::LEDGER,
 };
 
-use super::drive::{self, Concluded, Ready};
+use super::{
+    drive::{self, Concluded, Ready},
+    whereabouts,
+};
 use crate::{
     args::Loudness,
     cluster::{deployed::Deployed, namespaces, ownership, supervisors},
@@ -210,6 +213,9 @@ fn start(
     ready.lacks = asked
         .driven
         .prepare(&ready.service, &ready.settings, cluster.nodes())?;
+    if whereabouts::is_in_question(&ready.config) {
+        whereabouts::begin(cluster, &**system)?;
+    }
     if ready.config.run.synced_start {
         disks.write_back().map_err(Failure::infrastructure)?;
     }

@@ -66,16 +66,6 @@ impl Watch {
 
     /// Makes an injector report to this watch. With `--fail-fast`, `fail_fast` is stopped at the first crash.
     pub(super) fn listen(&self, injector: Injector, fail_fast: Option<StopToken>) -> Injector {
-        let (watch, token) = (self.clone(), fail_fast.clone());
-        let injector = injector.retrying(move |exit| match watch.with_words(exit) {
-            ended if ended.is_orderly() => watch.ui.warn(&format!(
-                "{} on {} ended at its start, and is started again. {}",
-                watch.system.name(),
-                ended.exit.node,
-                ended.said.sentence()
-            )),
-            ended => watch.has_ended(&ended, token.as_ref()),
-        });
         let watch = self.clone();
         injector.watching(Arc::new(move |sighting| match sighting {
             Sighting::Excused(fault, nodes, allowances) => {

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Writes NAME.tar, an image of a server of this machine, for each NAME in the arguments.
 #   etcd, etcd-new    no shell, a user that is not root, and a volume
+#   shell             etcd with a shell
 #   postgres          like the official image: its entry point starts as root, fills the volume, and changes the user
 #   leaky             has secrets, and prints them, its variables and /mounted, also into its volume; then runs etcd, but only once
 #   redis             the programs in the folder $REDIS, or else those of this machine
@@ -12,6 +13,10 @@ pg=/usr/lib/postgresql/15
 etcd() {
   SETTINGS='"Entrypoint": ["etcd"], "User": "1001", "Volumes": { "/var/lib/etcd": {} },' \
     FILL='install -d -o 1001 -m 700 var/lib/etcd' "$image" "lab/$1" '["--version"]' etcd etcdctl
+}
+
+shell() {
+  SETTINGS='"Volumes": { "/data": {} },' "$image" lab/shell '["sh"]' sh etcd
 }
 
 postgres() {

@@ -208,6 +208,63 @@ schedule: { script: [{ at: 1s, inject: lose-unsynced, for: 500ms }] }
 mod nightly {
     use super::*;
 
+    const POWER: &str =
+        "run: { time: 8s }, schedule: { script: [{ at: 2s, inject: lose-unsynced, for: 100ms }] }";
+    const CRASHES: &str =
+        "faults: kill, run: { time: 20s }, schedule: { crashes: { rounds: 1, labs: 1 } }";
+
+    /// Runs etcd from a Compose file that mounts a folder at `/seed`. At each start, it dies unless `check` succeeds.
+    fn composed(shell: &Shell, (check, data): (&str, &str), config: &str) -> crate::support::Ended {
+        fs::create_dir_all(shell.path().join("seed")).expect("a folder");
+        shell.write("seed/conf", "words");
+        let compose = format!(
+            "services:
+  db:
+    image: ./shell.tar
+    volumes: [./seed:/seed]
+    command: >-
+      sh -c '{check} || kill -SEGV $$$$; exec etcd --data-dir {data} --heartbeat-interval 20 --election-timeout 100
+      --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://db:2379'
+"
+        );
+        shell.write("compose.yaml", &compose);
+        shell.write("schism.yaml", &format!("{{ target: etcd, {config} }}"));
+        shell.schism(&Vec::from_iter(
+            "run --compose compose.yaml --lab 1 --rate 40/s".split(' '),
+        ))
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse, etcd and docker-compose"]
+    fn a_power_failure_counts_only_if_the_data_is_in_a_volume() {
+        let (shell, _alone) = with_images(&["shell"]);
+        for config in [POWER, CRASHES] {
+            composed(&shell, ("true", "/tmp/etcd"), config).code(3);
+            assert!(read(&shell, "verdict.json").contains("in the folder /tmp/etcd/member/"));
+        }
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse, etcd and docker-compose"]
+    fn the_copy_of_a_mounted_folder_survives_a_power_failure() {
+        let (shell, _alone) = with_images(&["shell"]);
+        composed(&shell, ("[ -s /seed/conf ]", "/data"), POWER).code(0);
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse, etcd and docker-compose"]
+    fn a_trial_does_not_inherit_the_overlay_of_the_one_before() {
+        let (shell, _alone) = with_images(&["shell"]);
+        // The recording has two starts, and each trial two more. A trial in which etcd ends has further ones.
+        let count = "read n </tmp/n; echo x$$n >/tmp/n; echo start x$$n.";
+        composed(&shell, (count, "/data"), CRASHES).says(" tried");
+        let log = read(&shell, "nodes/n1/schism-compose.log");
+        assert_eq!(
+            log.lines().find(|it| it.starts_with("start ")),
+            Some("start xxx.")
+        );
+    }
+
     #[test]
     #[ignore = "needs root, sshd, nft, etcd and etcdctl"]
     fn a_built_in_target_has_stories_and_crash_states_on_an_image() {
@@ -217,7 +274,7 @@ mod nightly {
         };
         run(&["--lab", "3", "--schedule", "story", "--time", "15s"]).code(0);
         // This release does not survive every crash in its first start.
-        let crashes = run(&["--lab", "1", "--schedule", "crashes", "--time", "20s"]).says(" tried");
+        let crashes = run(&["--lab", "1", "--schedule", "crashes", "--time", "30s"]).says(" tried");
         assert!(matches!(crashes.code, Some(0 | 1)), "{}", crashes.err);
         run(&["--node", "127.0.0.1:1"])
             .code(2)

@@ -54,6 +54,21 @@ mod nightly {
 
     #[test]
     #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
+    fn the_recording_counts_against_the_time() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        run(
+            &shell,
+            "syncs-and-repairs",
+            "--time 1s --set schedule.crashes.record=3s",
+        )
+        .code(3)
+        .says("have taken all of run.time");
+        assert_eq!(tally(&shell).tried, 0);
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
     fn kills_lose_nothing_and_a_server_that_does_not_come_back_fails() {
         let _alone = root::alone(&["/usr/bin/python3"]);
         let shell = Shell::new();
@@ -126,7 +141,7 @@ run: { time: 10m, settle: 3s, rate: 30/s, reads: 0.2 }
     fn three_members_of_etcd_lose_power_at_one_instant() {
         let _alone = root::alone(&["etcd"]);
         let shell = Shell::new();
-        let line = "run etcd --lab 3 --schedule crashes --faults lose-unsynced --time 20s --workload set-full";
+        let line = "run etcd --lab 3 --schedule crashes --faults lose-unsynced --time 40s --workload set-full";
         let ended = shell.judged(&Vec::from_iter(line.split(' ')));
         ended.says(" tried");
         assert!(tally(&shell).tried > tally(&shell).failed + tally(&shell).undecided);

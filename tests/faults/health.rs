@@ -49,6 +49,39 @@ excuses:
     );
 }
 
+/// Lets the server of `flawed.yaml` run a script at each start. The script's arguments are the server's command.
+pub(super) fn wrap(shell: &Shell, script: &str) {
+    let adapter = std::fs::read_to_string(shell.path().join("flawed.yaml")).expect("written");
+    let wrapped = format!("command: sh -c '{script}; exec \"$@\"' sh ");
+    shell.write("flawed.yaml", &adapter.replace("command: ", &wrapped));
+}
+
+/// Runs a correct server that runs the script `end` at one of its starts. The shell ends before schism's first look, however busy the
+/// machine is.
+fn ends_at_start(shell: &Shell, (number, end): (u32, &str), config: &str, code: i32) -> Ended {
+    write_adapter(shell, "none");
+    wrap(
+        shell,
+        &format!(
+            "n=1; [ ! -e /run/n ] || read n </run/n; echo $((n + 1)) >/run/n; if [ $n = {number} ]; then {end}; fi"
+        ),
+    );
+    shell.write(
+        "schism.yaml",
+        &format!("{{ target: flawed.yaml, {config} }}"),
+    );
+    let run = if code == 3 {
+        Shell::schism
+    } else {
+        Shell::judged
+    };
+    run(shell, &["run", "--lab", "1", "--rate", "50/s"]).code(code)
+}
+
+fn scripted(fault: &str) -> String {
+    format!("run: {{ time: 6s }}, schedule: {{ script: [{fault}] }}")
+}
+
 pub(super) fn read(shell: &Shell, file: &str) -> String {
     std::fs::read_to_string(shell.path().join("runs/latest").join(file))
         .expect("written by the run")
@@ -98,31 +131,11 @@ fn a_kill_that_finds_its_process_dead_is_not_verified_and_does_not_hide_the_cras
 fn a_start_that_works_does_not_hide_a_crash_at_the_start_before() {
     let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
-    // The shell ends before schism's first look, however busy the machine is.
-    let run = |end: &str| {
-        write_adapter(&shell, "none");
-        let adapter = std::fs::read_to_string(shell.path().join("flawed.yaml")).expect("written");
-        let once = format!(
-            "command: sh -c 'n=x; [ ! -e /run/n ] || read n </run/n; echo x$n >/run/n; [ $n != xx ] || {end}; exec \"$@\"' sh "
-        );
-        shell.write("flawed.yaml", &adapter.replace("command: ", &once));
-        let script = format!("schedule={{ script: [{KILL}] }}");
-        shell.judged(&[
-            "run",
-            "flawed.yaml",
-            "--lab",
-            "1",
-            "--time",
-            "6s",
-            "--rate",
-            "50/s",
-            "--set",
-            &script,
-        ])
-    };
-    run("kill -SEGV $$").code(1).says("SIGSEGV");
+    let run = |end, code| ends_at_start(&shell, (2, end), &scripted(KILL), code);
+    run("kill -SEGV $$", 1).says("SIGSEGV");
     assert_eq!(findings(&shell), ["crashed"]);
-    run("exit 1").code(0).says("ended at its start");
+    run("exit 1", 0).says("started-again");
+    assert!(read(&shell, "health.jsonl").contains(r#""ending":"1","when":"retried""#));
 }
 
 #[test]
@@ -171,6 +184,41 @@ fn a_node_must_take_writes_again_and_is_restarted_first_if_it_stopped_by_design(
 mod nightly {
 
     use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
+    fn an_end_at_a_start_gets_the_same_verdict_under_every_schedule() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        let starves =
+            "echo oom_kill 9$$ >/dev/vmstat; mount --bind /dev/vmstat /proc/vmstat; kill -9 $$";
+        let with = |schedule| format!("faults: kill, run: {{ time: 10m }}, schedule: {schedule}");
+        let crashes = with("{ crashes: { record: 500ms, rounds: 1, labs: 1 } }");
+        // With crash states, the second start is in the recording, and the third in each control and trial.
+        for (number, config) in [
+            (2, scripted(KILL)),
+            (
+                2,
+                scripted("{ at: 1s, inject: { crash-loop: { up: 300ms, down: 100ms } }, for: 3s }"),
+            ),
+            (2, crashes.clone()),
+            (3, crashes),
+        ] {
+            let run = |end, code| ends_at_start(&shell, (number, end), &config, code);
+            run("kill -SEGV $$", 1).says("SIGSEGV");
+            assert_eq!(findings(&shell), ["crashed"], "{config}");
+            run("exit 1", 0).says("ended at its start");
+            run(starves, 3);
+            assert!(
+                read(&shell, "verdict.json").contains("lack of memory"),
+                "{config}"
+            );
+        }
+        let restart = scripted("{ at: 1s, inject: rolling-restart, for: 1s }");
+        for config in [restart, with("search"), with("story")] {
+            ends_at_start(&shell, (2, "kill -SEGV $$"), &config, 1).says("SIGSEGV");
+        }
+    }
 
     #[test]
     #[ignore = "needs root, sshd, nft and python3"]

@@ -37,6 +37,7 @@ use crate::support::root;
 )]
 mod space;
 use crate::support;
+mod whereabouts;
 mod wrapped;
 
 use std::{

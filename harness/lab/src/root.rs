@@ -45,6 +45,8 @@ const PROGRAM: &str = "usr/lib/schism/schism";
 /// `schism-image` must use the same paths.
 const LAYERS: &str = "usr/lib/schism/layers";
 const IMAGES: &str = "var/cache/schism/images";
+/// The upper folder of the node's overlay. It shows where a server writes, and lets that be taken back.
+const CHANGES: &str = "usr/lib/schism/changes";
 /// The files in `/proc` that would give a node access to the host's kernel. On a node, `/dev/null` is mounted over each of them.
 const MASKED: [&str; 3] = ["sysrq-trigger", "kmsg", "kcore"];
 
@@ -61,6 +63,7 @@ pub(crate) fn assemble(
     devices(&root)?;
     program(&root)?;
     images(&root, &disk)?;
+    changes(&root, &disk)?;
     tmpfs(&root.join("run"), c"mode=755")?;
     // Hide the data of this lab and of other labs on the host.
     for hidden in [
@@ -229,6 +232,15 @@ fn images(root: &Path, disk: &Path) -> Result<(), LabError> {
         true => bind_read_only(&cache, &images),
         false => Ok(()),
     }
+}
+
+fn changes(root: &Path, disk: &Path) -> Result<(), LabError> {
+    let here = root.join(CHANGES);
+    if may_lead_out(root, &here) {
+        return Ok(());
+    }
+    fs::create_dir_all(&here).map_err(LabError::io("creating", &here))?;
+    bind(&disk.join("upper"), &here)
 }
 
 /// Returns whether a path in the overlay has a symbolic link, which could lead out of the overlay.

@@ -43,6 +43,10 @@ pub struct Tally {
     pub milliseconds: [f64; 3],
     /// What was left out, and why.
     pub notes: Vec<String>,
+    /// Why the trials show nothing even if they pass: what was wrong with the recording, or with a control in the first lab.
+    pub doubts: Vec<String>,
+    /// The number of further labs whose servers did not pass on the recorded data.
+    pub failed_controls: u64,
     /// The ids of the runs that have the further bugs.
     pub others: Vec<String>,
 }
@@ -56,9 +60,12 @@ impl Tally {
         serde_json::from_slice(&std::fs::read(dir.join(Self::FILE)).ok()?).ok()
     }
 
-    /// Returns whether every state was tried.
+    /// Returns whether every state was tried, and nothing speaks against the recording.
     pub fn is_exhausted(&self) -> bool {
-        self.states > 0 && self.tried == self.states
+        self.states > 0
+            && self.tried == self.states
+            && self.doubts.is_empty()
+            && self.failed_controls == 0
     }
 
     /// Says how far the run got: `884 states, 884 tried: all of them`.
@@ -106,6 +113,7 @@ impl Tally {
                 self.words()
             ),
             verdict: match self {
+                _ if !self.doubts.is_empty() => doubt(self.doubts.join("; ")),
                 Self { tried: 0, .. } => doubt(
                     [&["no crash state was tried".to_owned()], &self.notes[..]]
                         .concat()
@@ -151,5 +159,9 @@ mod tests {
             [tally(90, 0), tally(90, 1), tally(0, 0)].map(passes),
             [true, false, false]
         );
+        let (mut empty, mut foreign) = (tally(1884, 0), tally(1884, 0));
+        empty.doubts.push("nothing was recorded".to_owned());
+        foreign.failed_controls = 1;
+        assert!(!empty.is_exhausted() && !foreign.is_exhausted() && !passes(empty));
     }
 }

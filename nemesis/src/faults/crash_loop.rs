@@ -85,7 +85,9 @@ impl Fault for CrashLoop {
                 ..Command::script(script, [std::slice::from_ref(&mark), args].concat())
             };
             let numbers = [down, up, rounds].map(|number| number.to_string());
-            let args = [&[line(&kill)?, line(&start)?][..], &numbers].concat();
+            let daemon = processes.as_daemon(node);
+            let ending = daemon.map_or(Ok(":".to_owned()), |it| line(&it.ending()))?;
+            let args = [&[line(&kill)?, line(&start)?][..], &numbers, &[ending]].concat();
             probes.push(effect(node, script(COUNT, &[]), some(), none()));
             Ok(Action {
                 node: node.name.clone(),

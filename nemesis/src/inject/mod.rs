@@ -454,6 +454,7 @@ impl Injector {
     ) -> Outcome<Carried> {
         // The undo may start the processes. If one of them has ended by itself, this is the last chance to notice.
         self.dead_among(&plan.processes().map(str::to_owned).collect::<Vec<_>>());
+        self.look_at_restarted(fault, plan);
         let began = (self.clock)();
         // Some undos need longer than usual, for example if a member must join the cluster again. Let them finish, because half
         // an undo does not help.

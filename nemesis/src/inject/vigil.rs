@@ -12,7 +12,7 @@ use history::{Nanos, fault::FaultId};
 use serde::{Deserialize, Serialize};
 
 use super::{Injector, hands};
-use crate::Allowance;
+use crate::{Allowance, Kind, plan::Plan};
 
 /// The time limit for one question to a node. A node that does not answer may have no power; it is asked again later.
 const ANSWER: Duration = Duration::from_secs(10);
@@ -53,6 +53,15 @@ pub enum Circumstance {
     Starting,
     /// The process had been running, and a supervisor has started it again.
     Replaced,
+    /// The process ended right after one start, and schism went on to the next.
+    Retried,
+}
+
+impl Circumstance {
+    /// Returns whether the process ended at a start.
+    pub fn is_start(self) -> bool {
+        matches!(self, Self::Starting | Self::Retried)
+    }
 }
 
 /// The state of a process.
@@ -74,8 +83,6 @@ pub type OnSighting = Arc<dyn Fn(Sighting) + Send + Sync>;
 pub(super) struct Vigil {
     /// Without a listener, no process is looked at.
     listener: Option<OnSighting>,
-    /// Hears of each end at a start after which the process is started again.
-    on_retry: Option<Arc<dyn Fn(ProcessExit) + Send + Sync>>,
     nodes: Mutex<BTreeMap<String, Known>>,
 }
 
@@ -137,13 +144,6 @@ impl Injector {
         self
     }
 
-    /// Makes the injector report each process that ends at its start, before it tries the next start. The last try is reported
-    /// to the listener of [`watching`](Self::watching).
-    pub fn retrying(mut self, listener: impl Fn(ProcessExit) + Send + Sync + 'static) -> Self {
-        self.vigil.on_retry = Some(Arc::new(listener));
-        self
-    }
-
     /// Runs a command that may start the process of a node. See [`hands::insist`].
     pub(super) fn insist(
         &self,
@@ -153,10 +153,37 @@ impl Injector {
     ) -> Result<bool, String> {
         let began = (self.clock)();
         hands::insist(&self.cluster, node, command, until, &|| {
-            if let Some(listener) = &self.vigil.on_retry {
-                listener(self.end_at_start(node, began));
-            }
+            let exit = self.end_at_start(node, began, Circumstance::Retried);
+            self.vigil.tell(Sighting::Exit(exit));
         })
+    }
+
+    /// Reports the processes that a fault has started while it had taken them over, and that have ended since. Only a daemon says whether
+    /// it was schism that ended it.
+    pub(super) fn look_at_restarted(&self, fault: FaultId, plan: &Plan) {
+        let is_loop = plan.kind == Kind::CrashLoop;
+        let restarts = is_loop || matches!(plan.kind, Kind::RollingRestart | Kind::Upgrade);
+        let Some(processes) = self.system.processes().filter(|_| restarts) else {
+            return;
+        };
+        hands::at_once(&plan.nodes, |name| {
+            let (is_unseen, alive) = self.vigil.with(name, |known| {
+                (
+                    known.held_by.contains(&fault) && (is_loop || !known.reported),
+                    known.alive,
+                )
+            });
+            if is_unseen
+                && processes
+                    .as_daemon(self.cluster.remote(name).node())
+                    .is_some()
+            {
+                let exit = self.end_at_start(name, alive, Circumstance::Retried);
+                if !["", STOPPED].contains(&exit.ending.as_str()) {
+                    self.vigil.tell(Sighting::Exit(exit));
+                }
+            }
+        });
     }
 
     /// Looks at the process of a node, and reports it if it has ended by itself. Each end is reported once.
@@ -262,11 +289,11 @@ impl Injector {
     /// Reports that the process of a node ended right after it was started.
     pub(super) fn failed_to_start(&self, name: &str, began: Nanos) {
         self.vigil.with(name, |known| known.reported = true);
-        self.vigil
-            .tell(Sighting::Exit(self.end_at_start(name, began)));
+        let exit = self.end_at_start(name, began, Circumstance::Starting);
+        self.vigil.tell(Sighting::Exit(exit));
     }
 
-    fn end_at_start(&self, name: &str, began: Nanos) -> ProcessExit {
+    fn end_at_start(&self, name: &str, began: Nanos, when: Circumstance) -> ProcessExit {
         let node = self.cluster.remote(name).node();
         let ending = self.system.processes().and_then(|p| p.ending(node));
         ProcessExit {
@@ -274,7 +301,7 @@ impl Injector {
             alive: began,
             seen: (self.clock)(),
             ending: self.ask(node, ending).unwrap_or_default(),
-            when: Circumstance::Starting,
+            when,
             restarted_by: None,
         }
     }

@@ -132,6 +132,18 @@ pub(super) const CODES: &[Code] = &[
     ),
     of(
         RUN,
+        "disk/data-elsewhere",
+        "a disk was struck, but a server keeps data outside it, or wrote nothing to it",
+        "keep the data in {data} or in a volume, or leave out the disk faults",
+    ),
+    of(
+        RUN,
+        "started-again",
+        "a warning: a server ended in an orderly way right after a start, and schism started it again",
+        "nothing to do if a port or a lock was not free yet; health.jsonl has each exit",
+    ),
+    of(
+        RUN,
         "excused",
         "a warning: a node ended, stayed down or holds other data, and a fault or the system's design allows that",
         "nothing to do; `schism list faults` says what each fault excuses",

@@ -10,7 +10,7 @@ use std::{
 use agent::crashes::{Filling, Life, Link, Server, Trace};
 use control::{Cluster, Command, Illness, Node, RemoteExt as _, System};
 use kit::{Lacks, Service};
-use nemesis::{Capabilities, Faults, Kind, preflight};
+use nemesis::{Capabilities, Circumstance, Faults, Kind, preflight};
 use runner::{StopToken, store::Store};
 use rustix::net::sockopt::{Timeout, set_socket_timeout};
 use subject::exit::Failure;
@@ -30,6 +30,9 @@ const CONNECTS: Duration = Duration::from_secs(30);
 const GLANCE: Duration = Duration::from_millis(50);
 /// The time for which a system is asked again if it says that something is lost.
 const SECOND_LOOK: Duration = Duration::from_millis(300);
+
+/// The time within which a process ends right after its start. It is about that of the script with which a live run starts one.
+const AT_ONCE: Duration = Duration::from_millis(250);
 
 /// The name of a node, and an archive of each of its data directories.
 type Packed = (String, Vec<Vec<u8>>);
@@ -62,8 +65,8 @@ pub(super) struct Residents(Vec<Resident>);
 /// How the servers did after a start.
 pub(super) enum Start {
     Serves,
-    /// The process of a node has ended with this status.
-    Ended(Node, String),
+    /// The processes of these nodes have ended, each in this way. Nothing is left of them.
+    Ended(Vec<(Node, String)>, Circumstance),
     /// They took longer than usual. The health check said this.
     Late(String),
 }
@@ -136,11 +139,15 @@ impl Bench {
     }
 
     /// Starts a new cluster as any run does, and prepares it for the workload. Returns the time at which the last server was started.
-    pub(super) fn form(&mut self, plan: &Plan<'_>) -> Result<Instant, Failure> {
+    /// An error of `patient` ends the wait.
+    pub(super) fn form(
+        &mut self,
+        plan: &Plan<'_>,
+        patient: &dyn Fn() -> Result<(), Failure>,
+    ) -> Result<Instant, Failure> {
         let system = Arc::clone(self.service.system());
         system.start(&self.cluster)?;
-        let patient = || plan.go_on();
-        crate::execute::start::await_healthy(&self.cluster, &system, &patient)?;
+        crate::execute::start::await_healthy(&self.cluster, &system, patient)?;
         let mut last = None;
         for resident in &mut self.residents.0 {
             resident.listens = resident.link.life(GLANCE).map_err(broken)? == Life::Listens;
@@ -221,16 +228,9 @@ impl Residents {
         self.each(|it| it.link.kill()).map(drop)
     }
 
-    /// Kills what is left of one node's server, so that its end is not noticed again.
-    pub(super) fn bury(&mut self, node: &Node) -> Result<(), Failure> {
-        self.each(|it| {
-            if it.node == *node {
-                it.link.kill()
-            } else {
-                Ok(())
-            }
-        })
-        .map(drop)
+    /// See [`Link::rewind`].
+    pub(super) fn rewind(&mut self) -> Result<(), Failure> {
+        self.each(|it| it.link.rewind()).map(drop)
     }
 
     pub(super) fn write_back(&mut self) -> Result<(), Failure> {
@@ -246,13 +246,13 @@ impl Residents {
         self.each(|it| Ok((it.node.name.clone(), it.link.pack(most)?)))
     }
 
-    /// Returns a node whose process has ended, with its exit status.
-    pub(super) fn ended(&mut self) -> Result<Option<(Node, String)>, Failure> {
+    /// Returns the nodes whose process has ended, and how. Kills what is left of these servers, so that no end is noticed twice.
+    pub(super) fn ended(&mut self) -> Result<Vec<(Node, String)>, Failure> {
         let each = self.each(|it| match it.link.life(Duration::ZERO)? {
-            Life::Ended(status) => Ok(Some((it.node.clone(), status))),
+            Life::Ended(status) => it.link.kill().map(|()| Some((it.node.clone(), status))),
             _ => Ok(None),
         });
-        Ok(each?.into_iter().flatten().next())
+        Ok(each?.into_iter().flatten().collect())
     }
 
     /// Waits until the servers listen, and then until `check` accepts them, but no longer than `within`.
@@ -288,8 +288,14 @@ impl Residents {
                         .unwrap_or_default()
                 }
             };
-            if let Some((node, status)) = self.ended()? {
-                return Ok(Start::Ended(node, status));
+            let (left, mut ended) = (AT_ONCE.checked_sub(began.elapsed()), self.ended()?);
+            if !ended.is_empty() {
+                if let Some(left) = left.filter(|_| ended.len() < self.0.len()) {
+                    std::thread::sleep(left);
+                    ended.extend(self.ended()?);
+                }
+                let when = left.map_or(Circumstance::Starting, |_| Circumstance::Retried);
+                return Ok(Start::Ended(ended, when));
             }
             if began.elapsed() >= within
                 || lost.is_some_and(|since| since.elapsed() >= SECOND_LOOK)

@@ -167,9 +167,10 @@ impl Board {
                 .put_off(&class, if is_slow { LATE } else { FAILED }),
         }
         // The kill was judged in place of the power failure, which had promised more.
+        let is_doubt = matches!(tried.end, End::Undecided(_)) && tried.violent_end.is_some();
         let was_twin =
             task.state.loses_power && tried.crash.as_ref().is_some_and(|it| !it.loses_power());
-        if tried.end == End::PutOff || was_twin && !is_failed {
+        if tried.end == End::PutOff || was_twin && !is_failed && !is_doubt {
             task.is_due |= tried.end == End::PutOff;
             task.state.twin.take_if(|_| tried.end != End::PutOff);
             shared.queue.add(class, task);
@@ -229,7 +230,7 @@ impl Shared {
     }
 
     /// Returns whether a trial is the first of a bug, or says more than the example so far. A record without a crash says least; then
-    /// come a pass, a pass after more calls or a power failure, and a doubt.
+    /// come a pass, a pass after more calls or a power failure, one with a second start, and a doubt.
     pub(super) fn wants(&self, tried: &Tried) -> bool {
         let worth = |it: &Tried| {
             let crash = it
@@ -240,6 +241,7 @@ impl Shared {
             let second = crash.at.0 / 1_000_000_000;
             Some((
                 is_doubt,
+                it.started_again.is_some(),
                 it.end == End::Passed,
                 crash.loses_power() && !is_doubt,
                 if is_doubt { 0 } else { second },

@@ -10,7 +10,8 @@ use std::{
 };
 
 use agent::crashes::State;
-use subject::{exit::Failure, headroom};
+use checkers::health::NO_RECOVERY;
+use subject::{exit::Failure, headroom, health::Data};
 
 use super::{
     Plan,
@@ -19,6 +20,7 @@ use super::{
     crash::{Crash, Stage},
     keep,
     origin::Origin,
+    record::Recorded,
     trial::{Attempt, End, Tried},
 };
 use crate::{
@@ -44,43 +46,109 @@ pub(super) fn work(
     plan: &Plan<'_>,
     bench: &mut Bench,
     board: &Board,
-    (mut origin, own): (Origin, Tried),
+    recorded: Recorded,
 ) -> Result<(), Failure> {
-    let (began, time, nodes) = (
-        Instant::now(),
-        plan.config.run.time.0,
-        bench.cluster.nodes().len(),
-    );
-    plan.ui.phase("states", time);
-    keep::offer(plan, bench, board, own, None)?;
-    let mut notes = Vec::new();
-    let installs = bench
-        .service
-        .system()
-        .processes()
-        .is_some_and(|it| it.installs_data());
-    let stages = [Stage::Unprepared, Stage::Unformed].into_iter();
-    for stage in stages.filter(|_| !installs) {
-        if origin.early.is_none()
-            && passes(plan, bench, &origin, &origin.recording.beginning(), stage)?
-        {
-            origin.early = Some(stage);
-        }
+    let Recorded {
+        origin,
+        own,
+        data,
+        has_ended,
+    } = recorded;
+    plan.ui.phase("states", plan.left());
+    let operations = origin.recording.operations() as u64;
+    {
+        let tally = &mut board.lock().tally;
+        (tally.operations, tally.labs) = (operations, 1);
+        let empty = (operations == 0).then(|| "the recording has no file operation".to_owned());
+        let of_recording = |what: &String| format!("in the recording, {what}");
+        tally.doubts.extend(data.doubt().or(empty));
+        let ended = own
+            .violent_end
+            .iter()
+            .filter(|_| !matches!(own.end, End::Failed(_)));
+        tally.doubts.extend(ended.map(of_recording));
+        tally
+            .notes
+            .extend(own.started_again.iter().map(of_recording));
     }
-    notes.extend(match origin.early {
-        Some(Stage::Unformed) => Some("a new cluster needs further steps, so after a crash in its first start, the servers only have to start"),
-        Some(_) => None,
-        None if installs => Some("the first start runs an installer, and is not cut"),
-        None => Some("the servers do not start by themselves on new directories, so their first start is not cut"),
-    });
+    // States that lack the data would accuse a correct server.
+    if operations == 0 || !matches!(data, Data::OnDisk | Data::Nowhere) {
+        return keep::offer(plan, bench, board, own, None);
+    }
+    // If a state has the bug of the restart, it is the better report, because it can be tried again.
+    let mut own = Some(own);
+    let later = own.take_if(|it| has_ended && matches!(it.end, End::Failed(_)));
+    own.map_or(Ok(()), |it| keep::offer(plan, bench, board, it, None))?;
+    let worked = explore(plan, bench, board, origin);
+    later.map_or(Ok(()), |it| keep::offer(plan, bench, board, it, None))?;
+    match worked {
+        // A violation is never masked by a later error.
+        Err(failure) if !board.lock().bugs.is_empty() => {
+            plan.ui.warn(&failure.message);
+            Ok(())
+        }
+        worked => worked,
+    }
+}
+
+/// Finds out by controls what the servers can do on new directories. Returns a note if the first start is not fully tested.
+fn find_early_stage(
+    plan: &Plan<'_>,
+    bench: &mut Bench,
+    board: &Board,
+    origin: &mut Origin,
+) -> Result<Option<&'static str>, Failure> {
+    let processes = bench.service.system().processes();
+    if processes.is_some_and(|it| it.installs_data()) {
+        return Ok(Some("the first start runs an installer, and is not cut"));
+    }
+    for stage in [Stage::Unprepared, Stage::Unformed] {
+        if plan.left().is_zero() {
+            return Ok(None);
+        }
+        let tried = control(plan, bench, origin, &origin.recording.beginning(), stage)?;
+        // A cluster that needs further steps may refuse to start or to serve, but nothing worse.
+        let wrong = match &tried.end {
+            End::Passed => {
+                origin.early = Some(stage);
+                return Ok((stage == Stage::Unformed).then_some("a new cluster needs further steps, so after a crash in its first start, the servers only have to start"));
+            }
+            End::Failed(sign) if sign.code != NO_RECOVERY && !sign.is_documented => {
+                Some(&tried.title)
+            }
+            _ => tried.violent_end.as_ref(),
+        };
+        let doubt = wrong.map(|what| format!("a control on new directories has failed: {what}"));
+        let doubts = &mut board.lock().tally.doubts;
+        doubts.extend(doubt);
+        doubts.dedup();
+    }
+    Ok(Some(
+        "the servers do not start by themselves on new directories, so their first start is not cut",
+    ))
+}
+
+/// Makes the controls and the trials.
+fn explore(
+    plan: &Plan<'_>,
+    bench: &mut Bench,
+    board: &Board,
+    mut origin: Origin,
+) -> Result<(), Failure> {
+    let (began, nodes) = (Instant::now(), bench.cluster.nodes().len());
+    let mut notes = Vec::from_iter(find_early_stage(plan, bench, board, &mut origin)?);
+    if plan.left().is_zero() {
+        let note = "the recording and the controls have taken all of run.time";
+        board.lock().tally.notes.push(note.to_owned());
+        return Ok(());
+    }
     notes.extend(origin.recording.has_mappings().then_some("the servers write through memory mappings, so kills are not tried while such a file exists"));
     notes.extend(origin.recording.is_sampled().then_some("at times, hundreds of files, names or sizes were not synced; only a sample of the states from those times is counted and tried"));
     let (origin, usual) = (Arc::new(origin), bench.usual);
     let tally = |change: &dyn Fn(&mut subject::crashes::Tally)| change(&mut board.lock().tally);
-    tally(&|it| (it.operations, it.labs) = (origin.recording.operations() as u64, 1));
     let (coming, is_stuck) = (AtomicUsize::new(0), AtomicBool::new(false));
     let further = || {
-        let made = further_bench(plan, &origin, usual);
+        let made = further_bench(plan, board, &origin, usual);
         coming.fetch_sub(1, Relaxed);
         match made {
             Ok((_lab, mut bench)) => {
@@ -88,7 +156,8 @@ pub(super) fn work(
                 try_states(plan, &mut bench, board)
             }
             Err(failure) => {
-                if !is_stuck.swap(true, Relaxed) && !plan.stop.is_stopped() {
+                if !is_stuck.swap(true, Relaxed) && !plan.stop.is_stopped() && !board.lock().is_over
+                {
                     plan.ui
                         .note(&format!("no further labs are used: {}", failure.message));
                 }
@@ -105,7 +174,7 @@ pub(super) fn work(
     let worked = std::thread::scope(|scope| {
         let mut crew = vec![scope.spawn(|| {
             closing(&mut || {
-                board.open(origin.tasks(plan.ways), time);
+                board.open(origin.tasks(plan.ways), plan.left());
                 try_states(plan, bench, board)
             })
         })];
@@ -143,29 +212,20 @@ pub(super) fn work(
         })
     });
     tally(&|it| {
-        (it.seconds, it.notes) = (
-            began.elapsed().as_secs_f64(),
-            notes.iter().map(|it| (*it).to_owned()).collect(),
-        )
+        it.seconds = began.elapsed().as_secs_f64();
+        it.notes.extend(notes.iter().map(|it| (*it).to_owned()));
     });
-    match worked {
-        // A violation is never masked by a later error.
-        Err(failure) if !board.lock().bugs.is_empty() => {
-            plan.ui.warn(&failure.message);
-            Ok(())
-        }
-        worked => worked,
-    }
+    worked
 }
 
-/// Returns whether the servers come back on a state, and pass. Before they have ever worked, they get only their usual time.
-fn passes(
+/// Tries a state in which nothing is lost. Before the servers have ever worked, they get only their usual time.
+fn control(
     plan: &Plan<'_>,
     bench: &mut Bench,
     origin: &Origin,
     state: &State,
     stage: Stage,
-) -> Result<bool, Failure> {
+) -> Result<Tried, Failure> {
     let attempt = Attempt {
         fillings: origin.recording.fillings(state),
         crash: origin.crash(state, stage, &plan.meta.nodes),
@@ -174,14 +234,16 @@ fn passes(
         records: false,
         gate: &|_, _| (stage != Stage::Working).then_some(End::PutOff),
     };
-    let end = bench.try_state(plan, &attempt)?.end.clone();
-    plan.ui.aside(&format!("control, {stage:?}: {end:?}"));
-    Ok(end == End::Passed)
+    let tried = bench.try_state(plan, &attempt)?;
+    plan.ui
+        .aside(&format!("control, {stage:?}: {:?}", tried.end));
+    Ok(tried)
 }
 
 /// Makes a further lab, which only this thread and its threads reach. It must work on the data of the first.
 fn further_bench(
     plan: &Plan<'_>,
+    board: &Board,
     origin: &Origin,
     usual: Duration,
 ) -> Result<(impl Sized, Bench), Failure> {
@@ -195,21 +257,35 @@ fn further_bench(
     } = provision(plan.entry, &config, &plan.ui.muted())?;
     service.system().install(&cluster)?;
     let mut bench = Bench::new(plan, cluster, service)?;
-    bench.form(plan)?;
+    let is_needed = || match board.lock().is_over {
+        true => Err(Failure::infrastructure("the trials are over")),
+        false => plan.go_on(),
+    };
+    is_needed()?;
+    bench.form(plan, &is_needed)?;
+    is_needed()?;
     bench.usual = usual;
-    let fits = passes(
+    let tried = control(
         plan,
         &mut bench,
         origin,
         &origin.recording.end(),
         Stage::Working,
     )?;
-    match fits {
-        true => Ok((held, bench)),
-        false => Err(Failure::infrastructure(
-            "their servers do not pass on the data of the first lab",
-        )),
+    if tried.end == End::Passed {
+        return Ok((held, bench));
     }
+    let tally = &mut board.lock().tally;
+    tally.failed_controls += 1;
+    let ended = tried
+        .violent_end
+        .as_ref()
+        .filter(|_| tally.doubts.is_empty());
+    let doubt = ended.map(|what| format!("in the control of a further lab, {what}"));
+    tally.doubts.extend(doubt);
+    Err(Failure::infrastructure(
+        "their servers do not pass on the data of the first lab",
+    ))
 }
 
 /// Tries one state after the other.

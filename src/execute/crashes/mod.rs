@@ -20,7 +20,11 @@ mod queue;
 mod record;
 mod trial;
 
-use std::{path::Path, sync::Arc};
+use std::{
+    path::Path,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use agent::crashes::Ways;
 use generator::Seed;
@@ -51,9 +55,18 @@ struct Plan<'a> {
     meta: RunMeta,
     ways: Ways,
     scratch: &'a Scratch,
+    /// The time from which `run.time` counts. It covers the recording and the controls too.
+    began: Instant,
     /// Ends all trials: at a signal, or at the first bug with `--fail-fast`.
     stop: StopToken,
     ui: &'a Arc<Ui>,
+}
+
+impl Plan<'_> {
+    /// Returns the time in which a chore, a control or a trial may still begin.
+    fn left(&self) -> Duration {
+        self.config.run.time.0.saturating_sub(self.began.elapsed())
+    }
 }
 
 /// Passes a signal on to the trials.
@@ -99,6 +112,7 @@ pub(super) fn run(
         meta,
         ways: ways(&config),
         scratch: &scratch,
+        began: Instant::now(),
         stop: relay.0.clone(),
         ui,
     };

@@ -8,7 +8,7 @@ use history::fault::FaultEvent;
 use nemesis::Kind;
 use reports::Window;
 use runner::{StopToken, store::RunDir};
-use subject::exit::Failure;
+use subject::{exit::Failure, health::Data};
 
 use super::{
     Plan,
@@ -17,17 +17,30 @@ use super::{
     origin::Origin,
     trial::{Log, Tried},
 };
-use crate::recorded::{logs, server_settings};
+use crate::{
+    execute::whereabouts,
+    recorded::{logs, server_settings},
+};
 
 /// The longest time for the chores and the restart.
 const LONGEST: Duration = Duration::from_secs(600);
 
-/// Returns the recording, and what the checkers say about its own run. `dir` is the folder of the run.
+/// The first recording.
+pub(super) struct Recorded {
+    pub(super) origin: Origin,
+    /// What the checkers say about its own run.
+    pub(super) own: Tried,
+    pub(super) data: Data,
+    /// Whether a process ended at the restart.
+    pub(super) has_ended: bool,
+}
+
+/// Makes the recording. `dir` is the folder of the run.
 pub(super) fn record(
     plan: &mut Plan<'_>,
     bench: &mut Bench,
     dir: &RunDir,
-) -> Result<(Origin, Tried), Failure> {
+) -> Result<Recorded, Failure> {
     let places = bench.residents.places();
     let empty = vec![Filling::default(); places.len()];
     bench
@@ -38,19 +51,27 @@ pub(super) fn record(
     if plan.config.run.synced_start {
         bench.residents.write_back()?;
     }
+    if whereabouts::is_in_question(plan.config) {
+        whereabouts::begin(&bench.cluster, &**bench.service.system())?;
+    }
     plan.ui.phase("recording", Duration::ZERO);
     let mut log = Log::new(plan, bench, &bench.service, zero)?;
     let (ready, enough) = (log.watch.clock.now(), StopToken::new());
     let mut clients = log.clients(plan, &bench.service, bench.lacks.clone(), None, LONGEST)?;
-    let (worked, faults) = std::thread::scope(|scope| {
+    let (worked, disturbed) = std::thread::scope(|scope| {
         let working = scope.spawn(|| log.runtime.block_on(clients.work(&enough, LONGEST)));
-        let faults = disturb(plan, bench, &log);
+        let disturbed = disturb(plan, bench, &log);
         enough.stop();
-        (working.join(), faults)
+        (working.join(), disturbed)
     });
     worked.unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
     log.runtime.block_on(clients.close())?;
-    log.faults = faults?;
+    let (faults, has_ended) = disturbed?;
+    log.faults = faults;
+    let data = match whereabouts::is_in_question(plan.config) {
+        true => whereabouts::record(&log.watch),
+        false => Data::OnDisk,
+    };
     log.look(bench);
     bench.residents.kill()?;
     log.meta.phases.workload = Some(Window {
@@ -68,7 +89,12 @@ pub(super) fn record(
         early: None,
     };
     log.collect_logs();
-    Ok((origin, log.judge(plan)?))
+    Ok(Recorded {
+        origin,
+        own: log.judge(plan)?,
+        data,
+        has_ended,
+    })
 }
 
 /// Forms the cluster, and notes its version and settings. Returns the time at which the last server was started.
@@ -78,7 +104,7 @@ pub(super) fn first_start(
     dir: &RunDir,
 ) -> Result<Instant, Failure> {
     plan.ui.phase("ready", Duration::ZERO);
-    let began = bench.form(plan);
+    let began = bench.form(plan, &|| plan.go_on());
     let system = &**bench.service.system();
     if began.is_err() {
         logs::collect(&bench.cluster, system, dir);
@@ -89,8 +115,12 @@ pub(super) fn first_start(
     began
 }
 
-/// Does the chores and the restart, with a pause before and after each. Returns their steps.
-fn disturb(plan: &Plan<'_>, bench: &mut Bench, log: &Log) -> Result<Vec<FaultEvent>, Failure> {
+/// Does the chores and the restart, with a pause before and after each. Returns their steps, and whether a process ended at the restart.
+fn disturb(
+    plan: &Plan<'_>,
+    bench: &mut Bench,
+    log: &Log,
+) -> Result<(Vec<FaultEvent>, bool), Failure> {
     let (system, nodes) = (log.watch.system.clone(), bench.cluster.nodes().to_vec());
     // Each chore is done once, and the nodes take turns.
     let mut chores: Vec<(&Node, Chore)> = Vec::new();
@@ -111,7 +141,7 @@ fn disturb(plan: &Plan<'_>, bench: &mut Bench, log: &Log) -> Result<Vec<FaultEve
         std::thread::sleep(pause);
         plan.go_on()
     };
-    for (node, chore) in chores {
+    for (node, chore) in chores.into_iter().take_while(|_| !plan.left().is_zero()) {
         rest()?;
         let fault = do_chore(log, node, &chore);
         if let (false, why) = &fault.verified {
@@ -131,13 +161,16 @@ fn disturb(plan: &Plan<'_>, bench: &mut Bench, log: &Log) -> Result<Vec<FaultEve
     log.kill("", [began, killed, clock.now()])
         .add_to(&mut faults);
     let check = || system.check_health(&log.watch.cluster, Duration::ZERO);
-    // If the servers do not come back, the states of this kill show it.
-    match bench.residents.await_start(log.settle, &plan.stop, check)? {
+    // If the servers are late, the states of this kill show it.
+    let start = bench
+        .residents
+        .await_start(log.settle.min(plan.left()), &plan.stop, check)?;
+    match &start {
         Start::Serves => bench.usual = since.elapsed(),
-        Start::Ended(node, _) => bench.residents.bury(&node)?,
+        Start::Ended(all, when) => _ = log.ended(all, killed, *when),
         Start::Late(_) => {}
     }
-    rest().map(|()| faults)
+    rest().map(|()| (faults, matches!(start, Start::Ended(..))))
 }
 
 fn do_chore(log: &Log, node: &Node, chore: &Chore) -> Fault {

@@ -4,6 +4,7 @@
 //! over, with all their patience. So the quick way can pass a state, but never accuse one.
 
 use std::{
+    collections::BTreeSet,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -11,7 +12,10 @@ use std::{
 use agent::crashes::{Filling, Recording};
 use checkers::health::{CRASHED, NO_RECOVERY, NO_RESTART};
 use control::{Cluster, Node};
-use history::{Nanos, fault::FaultEvent};
+use history::{
+    Nanos,
+    fault::{FaultEvent, FaultSpan},
+};
 use kit::{Lacks, Service};
 use nemesis::{Capabilities, Circumstance, DeadMan, Injector, Kind, Ledger, ProcessExit};
 use reports::{Conclusion, RunMeta, VerdictFile, Window};
@@ -22,7 +26,7 @@ use runner::{
 use subject::{
     clients::{AnyClients, Driven, Setup},
     exit::{Exit, Failure},
-    health::{EXCUSED, Ended, Entry, HEALTH, Health, Recovery},
+    health::{EXCUSED, Ended, Entry, Excuses, HEALTH, Health, Recovery, STARTED_AGAIN},
     past::Past,
     record::{self, FAULTS},
 };
@@ -78,7 +82,7 @@ pub(super) enum End {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Sign {
     pub(super) is_documented: bool,
-    code: String,
+    pub(super) code: String,
     signature: String,
 }
 
@@ -88,6 +92,10 @@ pub(super) struct Tried {
     pub(super) dir: RunDir,
     /// The title of its first finding.
     pub(super) title: String,
+    /// See [`subject::health::Excuses::violent_end`].
+    pub(super) violent_end: Option<String>,
+    /// The warning about a server that ended at a start.
+    pub(super) started_again: Option<String>,
     pub(super) crash: Option<Crash>,
     pub(super) recovery: Option<Origin>,
     /// If the servers came back at once, the time that they took for it, and the time of the calls.
@@ -262,21 +270,23 @@ impl Log {
             .for_each(|node| _ = self.injector.look_at(node));
     }
 
-    /// Notes that the process of a node has ended after a start at the time `alive`. Returns the shape of its last words.
-    fn ended(&self, node: &Node, ending: String, alive: Nanos, when: Circumstance) -> String {
-        let (seen, said) = (self.watch.clock.now(), self.watch.last_words(&node.name));
-        let shape = signature::shape(said.cause().unwrap_or_default()) + &ending;
-        let (node, restarted_by) = (node.name.clone(), self.faults.last().map(|it| it.fault));
-        let exit = ProcessExit {
-            node,
-            alive,
-            seen,
-            ending,
-            when,
-            restarted_by,
+    /// Notes that processes have ended after the time `alive`. Returns the shape of their last words.
+    pub(super) fn ended(&self, all: &[(Node, String)], alive: Nanos, when: Circumstance) -> String {
+        let note = |(node, ending): &(Node, String)| {
+            let (seen, said) = (self.watch.clock.now(), self.watch.last_words(&node.name));
+            let shape = signature::shape(said.cause().unwrap_or_default()) + ending;
+            let exit = ProcessExit {
+                node: node.name.clone(),
+                alive,
+                seen,
+                ending: ending.clone(),
+                when,
+                restarted_by: self.faults.last().map(|it| it.fault),
+            };
+            self.watch.record(&Entry::Exit(Ended { exit, said }));
+            shape
         };
-        self.watch.record(&Entry::Exit(Ended { exit, said }));
-        shape
+        String::from_iter(BTreeSet::from_iter(all.iter().map(note)))
     }
 
     fn write_faults(&mut self) -> Result<(), Failure> {
@@ -292,9 +302,13 @@ impl Log {
     }
 
     fn into_tried(self, end: End) -> Tried {
+        let health = Health::read(self.watch.dir.path()).unwrap_or_default();
+        let faults = FaultSpan::collect(&self.faults);
         self.runtime.shutdown_background();
         Tried {
             end,
+            violent_end: Excuses::of(&health, &faults).and_then(|it| it.violent_end()),
+            started_again: None,
             dir: self.watch.dir,
             title: String::new(),
             crash: None,
@@ -331,19 +345,24 @@ impl Log {
             .min_by_key(|it| is_documented(it.number))
         else {
             let is_excused = verdict.warnings.iter().any(|it| it.code == EXCUSED);
-            // Nobody can read from a node that may be down.
-            let is_down = self.meta.phases.final_reads.is_none();
+            let again = verdict.warnings.iter().find(|it| it.code == STARTED_AGAIN);
+            // Nobody can read from a node that may be down, or from a cluster that is not formed.
+            let is_unread =
+                (is_excused || again.is_some()) && self.meta.phases.final_reads.is_none();
             let doubt = verdict
                 .causes
                 .iter()
-                .find(|it| !(is_excused && is_down && it.code.starts_with("coverage/")));
-            return Ok(self.into_tried(match doubt {
+                .filter(|it| !(is_unread && it.code.starts_with("coverage/")))
+                .min_by_key(|it| it.code.starts_with("coverage/"));
+            let mut tried = self.into_tried(match doubt {
                 Some(doubt) if report.conclusion != Conclusion::Pass => {
                     End::Undecided(doubt.text.clone())
                 }
                 _ if is_excused => End::Excused,
                 _ => End::Passed,
-            }));
+            });
+            tried.started_again = again.map(|it| it.text.clone());
+            return Ok(tried);
         };
         self.collect_logs();
         let entries: Vec<Entry> = record::lines(&dir.path().join(HEALTH))?;
@@ -397,6 +416,7 @@ impl Bench {
         });
         let fresh = fresh.flatten().transpose()?;
         let records = attempt.records && stage != Stage::Unformed;
+        self.residents.rewind()?;
         self.residents.fill(
             &attempt.fillings,
             records.then_some(plan.config.run.write_back.0),
@@ -536,14 +556,7 @@ impl Trial<'_> {
                 }
                 Some((signature::shape(&answer) + &self.warning, None))
             }
-            Start::Ended(node, ending) => {
-                bench.residents.bury(&node)?;
-                Some((
-                    self.log
-                        .ended(&node, ending, self.started, Circumstance::Starting),
-                    Some(node),
-                ))
-            }
+            Start::Ended(all, when) => Some((self.log.ended(&all, self.started, when), Some(all))),
         };
         let recovering = Recovering {
             watch: self.log.watch.clone(),
@@ -553,13 +566,13 @@ impl Trial<'_> {
             stop: plan.stop.clone(),
         };
         let mut recovered = Recovered::default();
-        if let Some((shape, node)) = trouble {
+        if let Some((shape, ended)) = trouble {
             self.took = None;
             if let Some(end) = (self.attempt.gate)(&self.crash, &shape) {
                 return Ok(Lived::Early(end));
             }
-            match node.filter(|_| self.crash.stage == Stage::Unformed) {
-                Some(node) => recovered = self.start_again(bench, &node)?,
+            match ended.filter(|_| self.crash.stage == Stage::Unformed) {
+                Some(ended) => recovered = self.start_again(bench, &ended)?,
                 None => recovered = self.log.runtime.block_on(recovering.serves()),
             }
         } else if self.crash.stage == Stage::Unformed {
@@ -618,12 +631,14 @@ impl Trial<'_> {
         self.took
             .iter_mut()
             .for_each(|took| took[1] += clock.now().since(ready));
-        match (self.took, bench.residents.ended()?) {
-            (Some(_), None) => {}
-            (Some(_), Some((node, ending))) if recovered.ended.is_empty() => {
-                _ = self.log.ended(&node, ending, ready, Circumstance::Running)
+        // The injector may have noticed an end already, but only if it was needed.
+        match self.took.is_some() && recovered.ended.is_empty() {
+            true => {
+                _ = self
+                    .log
+                    .ended(&bench.residents.ended()?, ready, Circumstance::Running)
             }
-            _ => self.log.look(bench),
+            false => self.log.look(bench),
         }
         let is_over = is_lost
             || recovered.lost
@@ -632,16 +647,22 @@ impl Trial<'_> {
     }
 
     /// Starts a server again that has ended at its start, and cannot be asked for more than to stay.
-    fn start_again(&self, bench: &mut Bench, node: &Node) -> Result<Recovered, Failure> {
+    fn start_again(
+        &self,
+        bench: &mut Bench,
+        ended: &[(Node, String)],
+    ) -> Result<Recovered, Failure> {
         let from = self.log.watch.clock.now();
         bench.residents.kill()?;
-        if let Start::Ended(again, ending) = bench.start(self.plan, None, Stage::Unformed)? {
-            self.log.ended(&again, ending, from, Circumstance::Starting);
-            bench.residents.bury(&again)?;
+        if let Start::Ended(again, _) = bench.start(self.plan, None, Stage::Unformed)? {
+            self.log.ended(&again, from, Circumstance::Starting);
+            let twice = again
+                .into_iter()
+                .filter(|(node, _)| ended.iter().any(|it| it.0 == *node));
             self.log.watch.record(&Entry::Recovery(Recovery {
                 from,
                 until: self.log.watch.clock.now(),
-                down: Vec::from_iter((again == *node).then_some(again.name)),
+                down: twice.map(|(node, _)| node.name).collect(),
                 unwell: None,
             }));
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use control::{Excuse, Excused, STARVED};
 use history::{Nanos, fault::FaultSpan};
-use nemesis::{Circumstance, Kind, Lasts};
+use nemesis::{Kind, Lasts};
 use regex::Regex;
 
 use super::{
@@ -142,11 +142,10 @@ impl<'a> Trouble<'a> {
 }
 
 impl Ended {
-    /// Returns whether the process chose to end: by no signal, no lack of memory and no mistake in its code. At a start, that may come
-    /// from a port or a lock that is not yet free.
-    pub fn is_orderly(&self) -> bool {
+    /// Returns whether the process chose to end: by no signal and no mistake in its code, and with a panic only about a port or a lock.
+    pub(super) fn is_orderly(&self) -> bool {
         let end = Trouble::of(Excused::Exit, self);
-        end.signal().is_none() && !end.is_blunder() && self.exit.ending != STARVED
+        end.signal().is_none() && !end.is_blunder() && (!end.is_abrupt() || self.said.finds_taken())
     }
 }
 
@@ -283,7 +282,7 @@ impl<'a> Excuses<'a> {
 
     /// Returns the reason for an exit. A process that ends at its start may also be refusing to run.
     pub(super) fn for_exit(&self, ended: &Ended) -> Option<Why> {
-        let starting = ended.exit.when == Circumstance::Starting;
+        let starting = ended.exit.when.is_start();
         let refusal = starting.then(|| self.for_end(Excused::Outage, ended));
         let exit = self.for_end(Excused::Exit, ended);
         best(exit.into_iter().chain(refusal.flatten()))

@@ -2,7 +2,9 @@
 //! history does not show these things, so a run records what it sees of them in `health.jsonl`. The verdict depends only on that
 //! file, the faults and the logs, so a run can be judged again.
 
+mod data;
 mod excuses;
+mod exits;
 pub mod leads;
 mod nodes;
 mod recovery;
@@ -20,7 +22,9 @@ use nemesis::{Allowance, ProcessExit};
 use serde::{Deserialize, Serialize};
 
 pub use self::{
+    data::{Changed, Data},
     excuses::{Excuses, PASSING},
+    exits::STARTED_AGAIN,
     replicas::{differing, is_settled, lags},
     words::{LastWords, Written},
 };
@@ -52,6 +56,8 @@ pub enum Entry {
     Standstill(Standstill),
     /// The last digests of the nodes' copies.
     Digests(Digests),
+    /// Where the servers keep their data.
+    Data(Data),
     /// A line that a later release wrote.
     #[serde(other)]
     Other,
@@ -232,6 +238,7 @@ pub struct Health {
     writes: Option<Writes>,
     standstill: Option<Standstill>,
     digests: Option<Digests>,
+    data: Option<Data>,
 }
 
 impl Health {
@@ -259,6 +266,7 @@ impl FromIterator<Entry> for Health {
                 Entry::Writes(writes) => health.writes = Some(writes),
                 Entry::Standstill(standstill) => health.standstill = Some(standstill),
                 Entry::Digests(digests) => health.digests = Some(digests),
+                Entry::Data(data) => health.data = Some(data),
                 Entry::Other => {}
             }
         }
@@ -301,6 +309,9 @@ pub fn judge(run: &Circumstances) -> Judged {
     if let Some(excuses) = Excuses::of(&run.health, &run.faults) {
         nodes::judge(&excuses, &run.meta.target, &mut judged);
         replicas::judge(&excuses, &mut judged);
+        if let Some(data) = &run.health.data {
+            data.judge(&mut judged);
+        }
         let differs = |node: &&String| {
             let why = excuses.for_divergence(node, Nanos(u64::MAX));
             why.and_then(excuses::Why::allowed).is_some()

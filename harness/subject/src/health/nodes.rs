@@ -10,24 +10,14 @@ use control::{Excused, STARVED};
 use history::fault::FaultSpan;
 use nemesis::{Circumstance, ProcessExit};
 
-use super::{Ended, Excuses, Judged, Recovery, excuses::Why, finding};
+use super::{
+    Ended, Excuses, Judged, Recovery, STARTED_AGAIN, excuses::Why, exits::Ruling, finding,
+};
 
 /// The code of the doubt whether the system has recovered.
 pub(super) const UNPROVEN: &str = "recovery/unproven";
 
 impl Excuses<'_> {
-    /// Returns whether an exit is a finding that fails the run.
-    pub fn fails(&self, ended: &Ended) -> bool {
-        self.terms.fails_on(CRASHED)
-            && ended.exit.ending != STARVED
-            && self.for_exit(ended).is_none()
-    }
-
-    /// Returns whether the run already fails because of a crash.
-    pub fn has_crashed(&self) -> bool {
-        self.health.exits.iter().any(|ended| self.fails(ended))
-    }
-
     /// Returns whether the run fails because the system did not come back. Final reads are then pointless.
     pub fn is_lost(&self) -> bool {
         let mut judged = Judged::default();
@@ -89,13 +79,26 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
     if let Some(standstill) = health.standstill.as_ref().filter(|_| is_news) {
         outcome.standstill(excuses, system, standstill);
     }
-    let mut crashes = Vec::new();
+    let (mut crashes, mut retried) = (Vec::new(), Vec::new());
     for ended in exits {
-        match excuses.for_exit(ended) {
-            Some(why) => outcome.excuse(&ended.exit.node, "ended", why),
-            None if ended.exit.ending == STARVED => outcome.starved(ended),
-            None => crashes.push(ended),
+        match excuses.rule(ended) {
+            Ruling::Excused(why) => outcome.excuse(&ended.exit.node, "ended", why),
+            Ruling::Starved => outcome.starved(ended),
+            Ruling::StartedAgain => retried.push(ended),
+            Ruling::Crash => crashes.push(ended),
         }
+    }
+    if let [Ended { exit, said }, others @ ..] = &retried[..] {
+        let text = format!(
+            "{system} on {} ended at its start{}, and was started again.{} {}",
+            exit.node,
+            how(&exit.ending),
+            also(" Later, that also happened on", others),
+            said.sentence()
+        );
+        let remedy =
+            "nothing to do if a port or a lock was not free yet; health.jsonl has each exit";
+        judged.warn(STARTED_AGAIN, text, remedy);
     }
     while let Some(first) = crashes.first().copied() {
         let is_alike = |it: &mut &Ended| !excuses.terms.goes_on || first.said.is_like(&it.said);
@@ -183,7 +186,7 @@ impl Outcome {
         let node = &last.exit.node;
         // A fault cannot have caused a refusal that began before it, with the same words.
         let is_older = series.len() > 1
-            && first.exit.when == Circumstance::Starting
+            && first.exit.when.is_start()
             && !last.said.quoted.is_empty()
             && first.said.is_like(&last.said)
             && excuses.for_exit(first).is_none();
@@ -233,9 +236,12 @@ fn final_series<'a>(exits: &[&'a Ended], node: &str, recovery: &Recovery) -> Vec
     for ended in exits.iter().rev().filter(|ended| ended.exit.node == node) {
         let belongs = ended.exit.alive >= recovery.from
             || ended.exit.when == Circumstance::Starting
-            || series
-                .last()
-                .is_some_and(|later| later.said.is_like(&ended.said));
+            || series.last().is_some_and(|later| match ended.exit.when {
+                // The tries of one start have the same time.
+                Circumstance::Retried if later.exit.alive == ended.exit.alive => true,
+                Circumstance::Retried if later.exit.ending != ended.exit.ending => false,
+                _ => later.said.is_like(&ended.said),
+            });
         if !belongs {
             break;
         }
@@ -262,7 +268,7 @@ fn crashed(system: &str, crashes: &[&Ended]) -> Option<Finding> {
             "ended between {alive} and {seen}{}, and no fault ended it",
             how(ending)
         ),
-        Circumstance::Starting => {
+        Circumstance::Starting | Circumstance::Retried => {
             format!("was started at {alive}, and ended at once{}", how(ending))
         }
         Circumstance::Replaced => format!(
@@ -291,7 +297,7 @@ fn also(beginning: &str, exits: &[&Ended]) -> String {
 }
 
 /// Returns how a process ended, as the end of a sentence: ` by SIGABRT`.
-fn how(ending: &str) -> String {
+pub(super) fn how(ending: &str) -> String {
     let signal = |status: i32| signal_hook::low_level::signal_name(status.checked_sub(128)?);
     match ending.parse() {
         Ok(status) => match signal(status) {

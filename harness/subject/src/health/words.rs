@@ -36,6 +36,11 @@ static BLUNDER: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"^panic: runtime error: invalid memory address|(got|crashed by|terminated by) signal:? 11\b|^(# +)?SIGSEGV\b|^Fatal Python error: Segmentation fault";
     Regex::new(pattern).expect("the pattern is valid")
 });
+/// Lines about a port or a lock that another process still has.
+static TAKEN: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"(?i)already in use|addrinuse|already locked|resource temporarily unavailable";
+    Regex::new(pattern).expect("the pattern is valid")
+});
 /// Lines that may say why a process ended, the most telling kind first.
 static TROUBLE: LazyLock<[Regex; 2]> = LazyLock::new(|| {
     let patterns = [r"\w(Exception|Error)\b", r"(?i)fatal|error|\[(FTL|ERR)\]"];
@@ -183,6 +188,11 @@ impl LastWords {
         let mut quoted = self.dated().take(self.quoted.len());
         let (_, written) = quoted.find(|(line, _)| DEATH.is_match(line))?;
         Some(written.map_or(Nanos(0), |it| it.0))
+    }
+
+    /// Returns whether the last words name a port or a lock that is not free.
+    pub(super) fn finds_taken(&self) -> bool {
+        self.quoted.iter().any(|line| TAKEN.is_match(line))
     }
 
     /// Returns all lines that were kept.

@@ -80,7 +80,7 @@ pub enum Life {
     Listens,
     /// It runs, but accepts none.
     Runs,
-    /// It has ended with this exit status, as a shell reports it.
+    /// It has ended in this way, in the words of [`control::ending`].
     Ended(String),
 }
 
@@ -88,6 +88,7 @@ pub enum Life {
 pub(super) enum Request {
     Serve(Server),
     Fill(Vec<Filling>, Option<Duration>),
+    Rewind,
     Start,
     Await(Duration),
     Began,
@@ -139,6 +140,11 @@ impl Link {
     /// writes for so long.
     pub fn fill(&mut self, fillings: Vec<Filling>, record: Option<Duration>) -> io::Result<()> {
         self.ask(&Request::Fill(fillings, record))
+    }
+
+    /// Kills the server, and makes all files besides its data directories and its logs what they were at the first such call.
+    pub fn rewind(&mut self) -> io::Result<()> {
+        self.ask(&Request::Rewind)
     }
 
     /// Starts the server.

@@ -6,13 +6,14 @@
 //! The `recorder` listens to the simulated disk. Its `trace` has each change, and also the moment at which that disk made the change
 //! durable. So the rules of durability exist only once. `disk` replays a trace, and says what a crash would leave at that point.
 //! `states` does so before every operation. A `tree` is such a directory in memory. The `resident` writes it on a node and starts the
-//! server there, and `link` talks to the resident.
+//! server there, in the same `surroundings` each time, and `link` talks to the resident.
 
 mod disk;
 mod link;
 mod recorder;
 mod resident;
 mod states;
+mod surroundings;
 #[cfg(test)]
 mod tests;
 mod trace;

@@ -9,7 +9,7 @@ use std::{
     net::TcpStream,
     os::unix::{
         fs::{DirBuilderExt as _, MetadataExt as _},
-        process::{CommandExt as _, ExitStatusExt as _},
+        process::CommandExt as _,
     },
     path::Path,
     process::{Command, ExitCode, Stdio},
@@ -32,6 +32,7 @@ use rustix::{
 use super::{
     link::{Archive, Filling, Life, Request, Server, receive, send},
     recorder::Recorder,
+    surroundings::Surroundings,
     trace::{Trace, read},
     tree::key,
 };
@@ -67,6 +68,7 @@ struct Resident {
     /// The time of the last start, and the channel for its exit status.
     started: Option<(Instant, mpsc::Receiver<String>)>,
     ending: Option<String>,
+    surroundings: Option<Surroundings>,
 }
 
 /// Runs `schism node crashes`.
@@ -117,6 +119,7 @@ impl Resident {
                 reply(stream, Ok(()))
             }
             Request::Fill(fillings, record) => reply(stream, self.fill(&fillings, record)),
+            Request::Rewind => reply(stream, self.rewind()),
             Request::Start => reply(stream, self.start()),
             Request::Await(within) => reply(stream, Ok(self.life(within))),
             Request::Began => reply(stream, self.began()),
@@ -171,6 +174,15 @@ impl Resident {
         Ok(())
     }
 
+    fn rewind(&mut self) -> io::Result<()> {
+        self.kill()?;
+        match &self.surroundings {
+            Some(noted) => noted.restore()?,
+            None => self.surroundings = Some(Surroundings::note(&self.server)?),
+        }
+        Ok(())
+    }
+
     fn traces(&self) -> io::Result<Vec<Trace>> {
         let each = self.mounts.iter().map(|it| it.recorder.as_ref()?.take());
         (each.collect::<Option<_>>()).ok_or_else(|| io::Error::other("the recording has a gap"))
@@ -203,6 +215,7 @@ impl Resident {
             .stdin(Stdio::null())
             .stdout(log.try_clone()?)
             .stderr(log);
+        let starved = control::starved();
         umask(Mode::from_raw_mode(0o022));
         let child = command.spawn();
         umask(Mode::empty());
@@ -212,11 +225,8 @@ impl Resident {
         writeln!(notes, "{} {began}", child.id())?;
         let (tell, told) = mpsc::channel();
         std::thread::spawn(move || {
-            let status = child
-                .wait()
-                .ok()
-                .and_then(|it| it.code().or(Some(128 + it.signal()?)));
-            let status = status.map(|it| it.to_string()).unwrap_or_default();
+            let status = child.wait().map(|it| control::ending(it, starved));
+            let status = status.unwrap_or_default();
             // After a kill, nobody asks.
             let _ = (writeln!(notes, "{status}"), tell.send(status));
         });

@@ -286,3 +286,33 @@ fn damage_excuses_no_refusal_to_start_that_began_before_it() {
     assert_eq!(refused_at(13, "no snapshot"), ["!excused"]);
     assert_eq!(refused_at(5, "port in use"), ["!excused"]);
 }
+
+#[test]
+fn only_an_orderly_end_at_a_start_that_is_tried_again_is_a_mere_warning() {
+    use Circumstance::{Retried, Running, Starting};
+    for (when, ending, words, code) in [
+        (Retried, "1", "cannot listen", "!started-again"),
+        (
+            Retried,
+            "2",
+            "panic: bind: address already in use",
+            "!started-again",
+        ),
+        (Retried, "2", "panic: index 7", "crashed"),
+        (Retried, "139", "address already in use", "crashed"),
+        (Retried, "out of memory", "", "machine/out-of-memory"),
+        (Starting, "1", "cannot listen", "crashed"),
+        (Running, "1", "cannot listen", "crashed"),
+    ] {
+        assert_eq!(
+            plain(vec![exit("n1", 30, when, ending, words)]),
+            [code],
+            "{when:?} {words}"
+        );
+    }
+    let refusal = |when| exit("n1", 60, when, "1", "");
+    let down = vec![refusal(Retried), refusal(Starting), recovery(&["n1"], None)];
+    assert_eq!(plain(down.clone()), ["no-restart"]);
+    let earlier = vec![exit("n1", 30, Retried, "139", "")];
+    assert_eq!(plain([earlier, down].concat()), ["no-restart", "crashed"]);
+}
