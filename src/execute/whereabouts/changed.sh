@@ -4,12 +4,12 @@ mark=$1 log=$2 lab=/usr/lib/schism
 shift 2
 [ -e "$mark" ] || { echo "$mark is gone" >&2; exit 1; }
 export TZ=UTC LC_ALL=C
-stat -c %y "$mark" >/dev/null && find "$mark" >/dev/null || exit 1
+find "$mark" -print0 | xargs -0 stat -c %y >/dev/null || exit 1
 list() {
   word=$1
   shift
   # A server may remove a file at any time.
-  find "$@" -xdev -type f -newer "$mark" -exec stat -c "$word|%s|%y|%n" {} + 2>/dev/null
+  find "$@" -xdev -type f -newer "$mark" -print0 2>/dev/null | xargs -0 -r stat -c "$word|%s|%y|%n" 2>/dev/null
 }
 for dir; do
   echo "disk|$(readlink -f "$dir")"
