@@ -15,6 +15,7 @@ use subject::{
 use super::{
     heal::{Recovering, heal},
     stage::{Played, SLACK, Stage, window},
+    whereabouts,
 };
 use crate::process::bug_report::caught_async;
 
@@ -79,6 +80,10 @@ pub(super) async fn recover(
     if let Err(e) = caught_async(clients.close()).await.and_then(|it| Ok(it?)) {
         // An earlier error may only be a consequence of a bug in schism.
         failure = failure.filter(|_| e.exit != Exit::Bug).or(Some(e));
+    }
+    if whereabouts::is_in_question(&stage.config) && !unhealed {
+        let watch = watch.clone();
+        blocking(move || whereabouts::after_faults(&watch)).await;
     }
     let failure = failure.or(watch.unrecorded.get().map(Failure::infrastructure));
     // After an error, the journal may lack calls that the sieve has seen.

@@ -15,7 +15,7 @@ use nemesis::{Injector, Kind, Life, ProcessExit, Sighting};
 use runner::{RunClock, StopToken, blocking, store::RunDir};
 use subject::{
     health,
-    health::{Digests, Ended, Entry, Excuses, FaultExcuses, HEALTH, Health, LastWords},
+    health::{Digests, Ended, Entry, Excuses, FaultExcuses, HEALTH, Health, LastWords, Remark},
     record::Record,
 };
 
@@ -50,7 +50,7 @@ pub(super) struct Watch {
 
 impl Watch {
     /// Adds a line to the file.
-    pub(super) fn record(&self, entry: &Entry) {
+    pub(super) fn record(&self, entry: &impl serde::Serialize) {
         if let Err(e) = self.dir.append_json(HEALTH, entry) {
             self.ui.warn(&e.to_string());
             let _ = self.unrecorded.set(e.to_string());
@@ -66,6 +66,8 @@ impl Watch {
 
     /// Makes an injector report to this watch. With `--fail-fast`, `fail_fast` is stopped at the first crash.
     pub(super) fn listen(&self, injector: Injector, fail_fast: Option<StopToken>) -> Injector {
+        let watch = self.clone();
+        let injector = injector.retrying(move |it| watch.record(&Remark::Retried(it.clone())));
         let watch = self.clone();
         injector.watching(Arc::new(move |sighting| match sighting {
             Sighting::Excused(fault, nodes, allowances) => {

@@ -135,7 +135,7 @@ fn a_start_that_works_does_not_hide_a_crash_at_the_start_before() {
     run("kill -SEGV $$", 1).says("SIGSEGV");
     assert_eq!(findings(&shell), ["crashed"]);
     run("exit 1", 0).says("started-again");
-    assert!(read(&shell, "health.jsonl").contains(r#""ending":"1","when":"retried""#));
+    assert!(read(&shell, "health.jsonl").contains(r#""type":"retried""#));
 }
 
 #[test]

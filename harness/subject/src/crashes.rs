@@ -32,7 +32,7 @@ pub struct Tally {
     pub excused: u64,
     /// How many got no verdict.
     pub undecided: u64,
-    /// The reason of the first of those.
+    /// The reason of the first of those, or a [doubt](Self::doubt) about all trials.
     pub why_undecided: String,
     /// The number of labs in which states were tried.
     pub labs: u64,
@@ -43,10 +43,6 @@ pub struct Tally {
     pub milliseconds: [f64; 3],
     /// What was left out, and why.
     pub notes: Vec<String>,
-    /// Why the trials show nothing even if they pass: what was wrong with the recording, or with a control in the first lab.
-    pub doubts: Vec<String>,
-    /// The number of further labs whose servers did not pass on the recorded data.
-    pub failed_controls: u64,
     /// The ids of the runs that have the further bugs.
     pub others: Vec<String>,
 }
@@ -54,6 +50,22 @@ pub struct Tally {
 impl Tally {
     /// The name of the file.
     pub const FILE: &str = "crashes.json";
+
+    /// The note that a control has failed in a further lab.
+    const FOREIGN: &str = "a control has failed, so the recording may lack some of the data";
+
+    /// Records why the trials show nothing even if they pass, unless there is such a reason already.
+    pub fn doubt(&mut self, why: Option<String>) {
+        if self.why_undecided.is_empty() {
+            self.why_undecided = why.unwrap_or_default();
+        }
+    }
+
+    /// Records that the servers of a further lab did not pass on the recorded data.
+    pub fn fail_control(&mut self) {
+        self.notes.retain(|note| note != Self::FOREIGN);
+        self.notes.push(Self::FOREIGN.to_owned());
+    }
 
     /// Reads the file of a run, if it has one.
     pub fn read(dir: &Path) -> Option<Self> {
@@ -64,8 +76,8 @@ impl Tally {
     pub fn is_exhausted(&self) -> bool {
         self.states > 0
             && self.tried == self.states
-            && self.doubts.is_empty()
-            && self.failed_controls == 0
+            && self.why_undecided.is_empty()
+            && self.notes.iter().all(|note| note != Self::FOREIGN)
     }
 
     /// Says how far the run got: `884 states, 884 tried: all of them`.
@@ -113,7 +125,9 @@ impl Tally {
                 self.words()
             ),
             verdict: match self {
-                _ if !self.doubts.is_empty() => doubt(self.doubts.join("; ")),
+                Self { undecided: 0, .. } if !self.why_undecided.is_empty() => {
+                    doubt(self.why_undecided.clone())
+                }
                 Self { tried: 0, .. } => doubt(
                     [&["no crash state was tried".to_owned()], &self.notes[..]]
                         .concat()
@@ -160,8 +174,8 @@ mod tests {
             [true, false, false]
         );
         let (mut empty, mut foreign) = (tally(1884, 0), tally(1884, 0));
-        empty.doubts.push("nothing was recorded".to_owned());
-        foreign.failed_controls = 1;
+        empty.doubt(Some("nothing was recorded".to_owned()));
+        foreign.fail_control();
         assert!(!empty.is_exhausted() && !foreign.is_exhausted() && !passes(empty));
     }
 }

@@ -9,7 +9,8 @@ use std::{
     sync::{Mutex, MutexGuard, Once, PoisonError},
 };
 
-use files::secrets::{self, spot};
+use files::secrets;
+pub use files::secrets::spot;
 use percent_encoding::percent_decode_str;
 
 /// The variable for the first password. Further ones get the suffixes `_2`, `_3` and so on.

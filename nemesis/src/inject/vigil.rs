@@ -53,15 +53,6 @@ pub enum Circumstance {
     Starting,
     /// The process had been running, and a supervisor has started it again.
     Replaced,
-    /// The process ended right after one start, and schism went on to the next.
-    Retried,
-}
-
-impl Circumstance {
-    /// Returns whether the process ended at a start.
-    pub fn is_start(self) -> bool {
-        matches!(self, Self::Starting | Self::Retried)
-    }
 }
 
 /// The state of a process.
@@ -77,12 +68,14 @@ pub enum Life {
 
 /// A function that is called for every sighting.
 pub type OnSighting = Arc<dyn Fn(Sighting) + Send + Sync>;
+type OnRetry = Box<dyn Fn(&ProcessExit) + Send + Sync>;
 
 /// What is known about the process of each node.
 #[derive(Default)]
 pub(super) struct Vigil {
     /// Without a listener, no process is looked at.
     listener: Option<OnSighting>,
+    on_retry: Option<OnRetry>,
     nodes: Mutex<BTreeMap<String, Known>>,
 }
 
@@ -144,6 +137,18 @@ impl Injector {
         self
     }
 
+    /// Makes the injector tell of each end at a start after which it goes on to the next start. The listener of
+    /// [`watching`](Self::watching) hears of that end afterwards.
+    pub fn retrying(mut self, listener: impl Fn(&ProcessExit) + Send + Sync + 'static) -> Self {
+        self.vigil.on_retry = Some(Box::new(listener));
+        self
+    }
+
+    fn retries_after(&self, exit: ProcessExit) {
+        self.vigil.on_retry.iter().for_each(|tell| tell(&exit));
+        self.vigil.tell(Sighting::Exit(exit));
+    }
+
     /// Runs a command that may start the process of a node. See [`hands::insist`].
     pub(super) fn insist(
         &self,
@@ -153,8 +158,8 @@ impl Injector {
     ) -> Result<bool, String> {
         let began = (self.clock)();
         hands::insist(&self.cluster, node, command, until, &|| {
-            let exit = self.end_at_start(node, began, Circumstance::Retried);
-            self.vigil.tell(Sighting::Exit(exit));
+            let exit = self.end_at_start(node, began);
+            self.retries_after(exit);
         })
     }
 
@@ -178,9 +183,9 @@ impl Injector {
                     .as_daemon(self.cluster.remote(name).node())
                     .is_some()
             {
-                let exit = self.end_at_start(name, alive, Circumstance::Retried);
+                let exit = self.end_at_start(name, alive);
                 if !["", STOPPED].contains(&exit.ending.as_str()) {
-                    self.vigil.tell(Sighting::Exit(exit));
+                    self.retries_after(exit);
                 }
             }
         });
@@ -289,11 +294,11 @@ impl Injector {
     /// Reports that the process of a node ended right after it was started.
     pub(super) fn failed_to_start(&self, name: &str, began: Nanos) {
         self.vigil.with(name, |known| known.reported = true);
-        let exit = self.end_at_start(name, began, Circumstance::Starting);
+        let exit = self.end_at_start(name, began);
         self.vigil.tell(Sighting::Exit(exit));
     }
 
-    fn end_at_start(&self, name: &str, began: Nanos, when: Circumstance) -> ProcessExit {
+    fn end_at_start(&self, name: &str, began: Nanos) -> ProcessExit {
         let node = self.cluster.remote(name).node();
         let ending = self.system.processes().and_then(|p| p.ending(node));
         ProcessExit {
@@ -301,7 +306,7 @@ impl Injector {
             alive: began,
             seen: (self.clock)(),
             ending: self.ask(node, ending).unwrap_or_default(),
-            when,
+            when: Circumstance::Starting,
             restarted_by: None,
         }
     }

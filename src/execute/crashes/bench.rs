@@ -10,7 +10,7 @@ use std::{
 use agent::crashes::{Filling, Life, Link, Server, Trace};
 use control::{Cluster, Command, Illness, Node, RemoteExt as _, System};
 use kit::{Lacks, Service};
-use nemesis::{Capabilities, Circumstance, Faults, Kind, preflight};
+use nemesis::{Capabilities, Faults, Kind, preflight};
 use runner::{StopToken, store::Store};
 use rustix::net::sockopt::{Timeout, set_socket_timeout};
 use subject::exit::Failure;
@@ -62,11 +62,20 @@ struct Resident {
 /// The residents of all nodes.
 pub(super) struct Residents(Vec<Resident>);
 
+/// When a process has ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum When {
+    Running,
+    Starting,
+    /// So early in its start that the next start is tried.
+    Retried,
+}
+
 /// How the servers did after a start.
 pub(super) enum Start {
     Serves,
     /// The processes of these nodes have ended, each in this way. Nothing is left of them.
-    Ended(Vec<(Node, String)>, Circumstance),
+    Ended(Vec<(Node, String)>, When),
     /// They took longer than usual. The health check said this.
     Late(String),
 }
@@ -294,7 +303,7 @@ impl Residents {
                     std::thread::sleep(left);
                     ended.extend(self.ended()?);
                 }
-                let when = left.map_or(Circumstance::Starting, |_| Circumstance::Retried);
+                let when = left.map_or(When::Starting, |_| When::Retried);
                 return Ok(Start::Ended(ended, when));
             }
             if began.elapsed() >= within

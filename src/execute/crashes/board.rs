@@ -220,9 +220,7 @@ impl Shared {
             End::Excused => tally.excused += 1,
             End::Failed(_) | End::FailedAgain => tally.failed += 1,
             End::Undecided(why) => {
-                if tally.undecided == 0 {
-                    tally.why_undecided.clone_from(why);
-                }
+                tally.doubt(Some(why.clone()));
                 tally.undecided += 1;
             }
         }

@@ -61,12 +61,12 @@ pub(super) fn work(
         (tally.operations, tally.labs) = (operations, 1);
         let empty = (operations == 0).then(|| "the recording has no file operation".to_owned());
         let of_recording = |what: &String| format!("in the recording, {what}");
-        tally.doubts.extend(data.doubt().or(empty));
+        tally.doubt(data.doubt().or(empty));
         let ended = own
             .violent_end
-            .iter()
+            .as_ref()
             .filter(|_| !matches!(own.end, End::Failed(_)));
-        tally.doubts.extend(ended.map(of_recording));
+        tally.doubt(ended.map(of_recording));
         tally
             .notes
             .extend(own.started_again.iter().map(of_recording));
@@ -119,9 +119,7 @@ fn find_early_stage(
             _ => tried.violent_end.as_ref(),
         };
         let doubt = wrong.map(|what| format!("a control on new directories has failed: {what}"));
-        let doubts = &mut board.lock().tally.doubts;
-        doubts.extend(doubt);
-        doubts.dedup();
+        board.lock().tally.doubt(doubt);
     }
     Ok(Some(
         "the servers do not start by themselves on new directories, so their first start is not cut",
@@ -276,13 +274,10 @@ fn further_bench(
         return Ok((held, bench));
     }
     let tally = &mut board.lock().tally;
-    tally.failed_controls += 1;
-    let ended = tried
-        .violent_end
-        .as_ref()
-        .filter(|_| tally.doubts.is_empty());
+    tally.fail_control();
+    let ended = tried.violent_end.as_ref();
     let doubt = ended.map(|what| format!("in the control of a further lab, {what}"));
-    tally.doubts.extend(doubt);
+    tally.doubt(doubt);
     Err(Failure::infrastructure(
         "their servers do not pass on the data of the first lab",
     ))

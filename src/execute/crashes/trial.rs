@@ -26,7 +26,7 @@ use runner::{
 use subject::{
     clients::{AnyClients, Driven, Setup},
     exit::{Exit, Failure},
-    health::{EXCUSED, Ended, Entry, Excuses, HEALTH, Health, Recovery, STARTED_AGAIN},
+    health::{EXCUSED, Ended, Entry, Excuses, HEALTH, Health, Recovery, Remark, STARTED_AGAIN},
     past::Past,
     record::{self, FAULTS},
 };
@@ -34,7 +34,7 @@ use tokio::runtime::Runtime;
 
 use super::{
     Plan,
-    bench::{Bench, Start},
+    bench::{Bench, Start, When},
     crash::{Crash, DOWN, Fault, Stage},
     origin::Origin,
 };
@@ -271,7 +271,7 @@ impl Log {
     }
 
     /// Notes that processes have ended after the time `alive`. Returns the shape of their last words.
-    pub(super) fn ended(&self, all: &[(Node, String)], alive: Nanos, when: Circumstance) -> String {
+    pub(super) fn ended(&self, all: &[(Node, String)], alive: Nanos, when: When) -> String {
         let note = |(node, ending): &(Node, String)| {
             let (seen, said) = (self.watch.clock.now(), self.watch.last_words(&node.name));
             let shape = signature::shape(said.cause().unwrap_or_default()) + ending;
@@ -280,9 +280,15 @@ impl Log {
                 alive,
                 seen,
                 ending: ending.clone(),
-                when,
+                when: match when {
+                    When::Running => Circumstance::Running,
+                    When::Starting | When::Retried => Circumstance::Starting,
+                },
                 restarted_by: self.faults.last().map(|it| it.fault),
             };
+            if when == When::Retried {
+                self.watch.record(&Remark::Retried(exit.clone()));
+            }
             self.watch.record(&Entry::Exit(Ended { exit, said }));
             shape
         };
@@ -636,7 +642,7 @@ impl Trial<'_> {
             true => {
                 _ = self
                     .log
-                    .ended(&bench.residents.ended()?, ready, Circumstance::Running)
+                    .ended(&bench.residents.ended()?, ready, When::Running)
             }
             false => self.log.look(bench),
         }
@@ -655,7 +661,7 @@ impl Trial<'_> {
         let from = self.log.watch.clock.now();
         bench.residents.kill()?;
         if let Start::Ended(again, _) = bench.start(self.plan, None, Stage::Unformed)? {
-            self.log.ended(&again, from, Circumstance::Starting);
+            self.log.ended(&again, from, When::Starting);
             let twice = again
                 .into_iter()
                 .filter(|(node, _)| ended.iter().any(|it| it.0 == *node));

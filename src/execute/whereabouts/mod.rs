@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, path::Path};
 use control::{Cluster, Command, Daemon, Error, Node, Remote, RemoteExt as _, System};
 use nemesis::Kind;
 use subject::{
-    health::{Changed, Data, Entry},
+    health::{Changed, Data, Remark},
     record::Record,
 };
 
@@ -34,7 +34,7 @@ pub(super) fn is_in_question(config: &Config) -> bool {
         registry::find(&config.target.adapter).is_some_and(|it| it.kind == TargetKind::Adapter);
     let strikes = config.faults.kinds().iter().any(|it| OF_DISKS.contains(it));
     (is_adapter || config.source == NodeSource::Composed)
-        && (strikes || config.schedule.crashes.is_some())
+        && (strikes || config.schedule.crashes().is_some())
 }
 
 fn server(system: &dyn System, node: &Node) -> Option<(Daemon, Vec<String>)> {
@@ -76,7 +76,7 @@ pub(super) fn record(watch: &Watch) -> Data {
         Ok(nodes) => Data::among(&nodes),
         Err(e) => Data::Unseen { why: e.to_string() },
     };
-    watch.record(&Entry::Data(data.clone()));
+    watch.record(&Remark::Data(data.clone()));
     data
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use control::{Excuse, Excused, STARVED};
 use history::{Nanos, fault::FaultSpan};
-use nemesis::{Kind, Lasts};
+use nemesis::{Circumstance, Kind, Lasts};
 use regex::Regex;
 
 use super::{
@@ -282,7 +282,7 @@ impl<'a> Excuses<'a> {
 
     /// Returns the reason for an exit. A process that ends at its start may also be refusing to run.
     pub(super) fn for_exit(&self, ended: &Ended) -> Option<Why> {
-        let starting = ended.exit.when.is_start();
+        let starting = ended.exit.when == Circumstance::Starting;
         let refusal = starting.then(|| self.for_end(Excused::Outage, ended));
         let exit = self.for_end(Excused::Exit, ended);
         best(exit.into_iter().chain(refusal.flatten()))

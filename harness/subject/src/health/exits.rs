@@ -2,7 +2,6 @@
 
 use checkers::health::CRASHED;
 use control::STARVED;
-use nemesis::Circumstance;
 
 use super::{Ended, Excuses, excuses::Why};
 
@@ -25,9 +24,7 @@ impl Excuses<'_> {
         match self.for_exit(ended) {
             Some(why) => Ruling::Excused(why),
             None if ended.exit.ending == STARVED => Ruling::Starved,
-            None if ended.exit.when == Circumstance::Retried && ended.is_orderly() => {
-                Ruling::StartedAgain
-            }
+            None if self.health.was_retried(ended) && ended.is_orderly() => Ruling::StartedAgain,
             None => Ruling::Crash,
         }
     }

@@ -56,8 +56,6 @@ pub enum Entry {
     Standstill(Standstill),
     /// The last digests of the nodes' copies.
     Digests(Digests),
-    /// Where the servers keep their data.
-    Data(Data),
     /// A line that a later release wrote.
     #[serde(other)]
     Other,
@@ -226,6 +224,20 @@ pub struct Digests {
     pub overload: Option<String>,
 }
 
+/// A line of `health.jsonl` that is no [`Entry`], because that type cannot grow.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Remark {
+    /// Where the servers keep their data.
+    Data(Data),
+    /// After this end at a start, schism went on to the next start.
+    Retried(ProcessExit),
+    /// Any other line.
+    #[serde(other)]
+    Other,
+}
+
 /// Everything in `health.jsonl`.
 #[derive(Debug, Clone, Default)]
 pub struct Health {
@@ -239,12 +251,26 @@ pub struct Health {
     standstill: Option<Standstill>,
     digests: Option<Digests>,
     data: Option<Data>,
+    retried: Vec<ProcessExit>,
 }
 
 impl Health {
     /// Reads the file of a run.
     pub fn read(dir: &Path) -> Result<Self, Failure> {
-        Ok(record::lines(&dir.join(HEALTH))?.into_iter().collect())
+        let path = dir.join(HEALTH);
+        let mut health = Self::from_iter(record::lines::<Entry>(&path)?);
+        for remark in record::lines(&path)? {
+            match remark {
+                Remark::Data(data) => health.data = Some(data),
+                Remark::Retried(exit) => health.retried.push(exit),
+                Remark::Other => {}
+            }
+        }
+        Ok(health)
+    }
+
+    fn was_retried(&self, ended: &Ended) -> bool {
+        self.retried.contains(&ended.exit)
     }
 
     /// Returns the caveats of the target, with their conditions.
@@ -266,7 +292,6 @@ impl FromIterator<Entry> for Health {
                 Entry::Writes(writes) => health.writes = Some(writes),
                 Entry::Standstill(standstill) => health.standstill = Some(standstill),
                 Entry::Digests(digests) => health.digests = Some(digests),
-                Entry::Data(data) => health.data = Some(data),
                 Entry::Other => {}
             }
         }

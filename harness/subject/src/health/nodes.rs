@@ -11,7 +11,7 @@ use history::fault::FaultSpan;
 use nemesis::{Circumstance, ProcessExit};
 
 use super::{
-    Ended, Excuses, Judged, Recovery, STARTED_AGAIN, excuses::Why, exits::Ruling, finding,
+    Ended, Excuses, Health, Judged, Recovery, STARTED_AGAIN, excuses::Why, exits::Ruling, finding,
 };
 
 /// The code of the doubt whether the system has recovered.
@@ -46,7 +46,7 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
     let mut exits: Vec<&Ended> = health.exits.iter().collect();
     if let Some(recovery) = &health.recovery {
         for node in &recovery.down {
-            let series = final_series(&exits, node, recovery);
+            let series = final_series(health, &exits, node, recovery);
             exits.retain(|ended| !series.iter().any(|it| std::ptr::eq(*it, *ended)));
             let known = outcome.findings.len();
             let excused = outcome.no_restart(excuses, system, &series);
@@ -186,7 +186,7 @@ impl Outcome {
         let node = &last.exit.node;
         // A fault cannot have caused a refusal that began before it, with the same words.
         let is_older = series.len() > 1
-            && first.exit.when.is_start()
+            && first.exit.when == Circumstance::Starting
             && !last.said.quoted.is_empty()
             && first.said.is_like(&last.said)
             && excuses.for_exit(first).is_none();
@@ -231,17 +231,24 @@ impl Outcome {
 
 /// Returns the exits that make up a node's failure to restart: those after the faults, and the ones right before them that came
 /// at a start or with the same last words. An earlier exit is a crash of its own.
-fn final_series<'a>(exits: &[&'a Ended], node: &str, recovery: &Recovery) -> Vec<&'a Ended> {
+fn final_series<'a>(
+    health: &Health,
+    exits: &[&'a Ended],
+    node: &str,
+    recovery: &Recovery,
+) -> Vec<&'a Ended> {
     let mut series: Vec<&Ended> = Vec::new();
     for ended in exits.iter().rev().filter(|ended| ended.exit.node == node) {
         let belongs = ended.exit.alive >= recovery.from
-            || ended.exit.when == Circumstance::Starting
-            || series.last().is_some_and(|later| match ended.exit.when {
-                // The tries of one start have the same time.
-                Circumstance::Retried if later.exit.alive == ended.exit.alive => true,
-                Circumstance::Retried if later.exit.ending != ended.exit.ending => false,
-                _ => later.said.is_like(&ended.said),
-            });
+            || ended.exit.when == Circumstance::Starting && !health.was_retried(ended)
+            || series
+                .last()
+                .is_some_and(|later| match health.was_retried(ended) {
+                    // The tries of one start have the same time.
+                    true if later.exit.alive == ended.exit.alive => true,
+                    true if later.exit.ending != ended.exit.ending => false,
+                    _ => later.said.is_like(&ended.said),
+                });
         if !belongs {
             break;
         }
@@ -268,7 +275,7 @@ fn crashed(system: &str, crashes: &[&Ended]) -> Option<Finding> {
             "ended between {alive} and {seen}{}, and no fault ended it",
             how(ending)
         ),
-        Circumstance::Starting | Circumstance::Retried => {
+        Circumstance::Starting => {
             format!("was started at {alive}, and ended at once{}", how(ending))
         }
         Circumstance::Replaced => format!(

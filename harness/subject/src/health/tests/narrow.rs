@@ -289,30 +289,31 @@ fn damage_excuses_no_refusal_to_start_that_began_before_it() {
 
 #[test]
 fn only_an_orderly_end_at_a_start_that_is_tried_again_is_a_mere_warning() {
-    use Circumstance::{Retried, Running, Starting};
-    for (when, ending, words, code) in [
-        (Retried, "1", "cannot listen", "!started-again"),
-        (
-            Retried,
-            "2",
-            "panic: bind: address already in use",
-            "!started-again",
-        ),
-        (Retried, "2", "panic: index 7", "crashed"),
-        (Retried, "139", "address already in use", "crashed"),
-        (Retried, "out of memory", "", "machine/out-of-memory"),
-        (Starting, "1", "cannot listen", "crashed"),
-        (Running, "1", "cannot listen", "crashed"),
+    use Circumstance::{Running, Starting};
+    // The first exits are those that were retried.
+    let with = |retried: usize, entries: Vec<Entry>| {
+        let mut health = Health::from_iter([Entry::Terms(terms())].into_iter().chain(entries));
+        health.retried = Vec::from_iter(health.exits[..retried].iter().map(|it| it.exit.clone()));
+        codes(&judge(&Circumstances {
+            health,
+            ..Circumstances::default()
+        }))
+    };
+    for (retried, when, ending, words, code) in [
+        (1, Starting, "1", "cannot listen", "!started-again"),
+        (1, Starting, "2", "panic: already in use", "!started-again"),
+        (1, Starting, "2", "panic: index 7", "crashed"),
+        (1, Starting, "139", "address already in use", "crashed"),
+        (1, Starting, "out of memory", "", "machine/out-of-memory"),
+        (0, Starting, "1", "cannot listen", "crashed"),
+        (0, Running, "1", "cannot listen", "crashed"),
     ] {
-        assert_eq!(
-            plain(vec![exit("n1", 30, when, ending, words)]),
-            [code],
-            "{when:?} {words}"
-        );
+        let exits = vec![exit("n1", 30, when, ending, words)];
+        assert_eq!(with(retried, exits), [code], "{when:?} {words}");
     }
-    let refusal = |when| exit("n1", 60, when, "1", "");
-    let down = vec![refusal(Retried), refusal(Starting), recovery(&["n1"], None)];
-    assert_eq!(plain(down.clone()), ["no-restart"]);
-    let earlier = vec![exit("n1", 30, Retried, "139", "")];
-    assert_eq!(plain([earlier, down].concat()), ["no-restart", "crashed"]);
+    let refusal = |second| exit("n1", second, Starting, "1", "");
+    let down = vec![refusal(61), refusal(62), recovery(&["n1"], None)];
+    assert_eq!(with(1, down.clone()), ["no-restart"]);
+    let earlier = vec![exit("n1", 30, Starting, "139", "")];
+    assert_eq!(with(2, [earlier, down].concat()), ["no-restart", "crashed"]);
 }
