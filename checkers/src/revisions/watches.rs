@@ -52,7 +52,16 @@ pub(super) fn check(case: &mut Case<'_>, timeline: &Timeline, implied: &[Deletio
             );
         }
     }
-    (count, is_due && count == 0 || has_reached == Some(false))
+    let mut last = spans[finals..]
+        .iter()
+        .filter(|it| matches!(it.call, MvccCall::Follow { .. }))
+        .peekable();
+    let are_dead =
+        last.peek().is_some() && last.all(|it| !matches!(it.outcome, history::Outcome::Ok(_)));
+    (
+        count,
+        is_due && count == 0 || has_reached == Some(false) || are_dead,
+    )
 }
 
 pub(super) fn may_change(span: &Span<Mvcc>) -> bool {

@@ -35,6 +35,7 @@
 - workloads: [revisions]
   ways: [applied twice]
   when: in mid-run
+  except: [gapless]
   why: Other clients may use up revisions, so a second put shows only if its key is looked at before it is deleted.
 - workloads: [write-skew]
   ways: [all gone, oldest gone, newest gone, one gone, earlier state, applied twice, writes dropped, one silent, one dead]
