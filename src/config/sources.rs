@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use serde_yaml::Value;
 use subject::exit::Failure;
 
-use super::{Config, DEFAULT_FILE, Layers, usual_file};
+use super::{Config, DEFAULT_FILE, Layers, read_adapter, usual_file};
 use crate::{args::RunArgs, registry};
 
 /// The sources of a configuration.
@@ -37,7 +37,11 @@ impl<'a> Sources<'a> {
         let usual = usual_file();
         let (file, target, names) = match args.what.split_first() {
             None => (usual, None, &args.what[..]),
-            Some((first, rest)) if is_adapter(first) => (None, Some(first.as_str()), rest),
+            Some((first, rest)) if is_adapter(first) => {
+                // A mistake in the file also counts for a command that starts nothing.
+                read_adapter(Path::new(first))?;
+                (None, Some(first.as_str()), rest)
+            }
             Some((first, rest)) if is_file(first) => (Some(PathBuf::from(first)), None, rest),
             Some((first, rest)) if registry::find(first).is_some() || usual.is_none() => {
                 (None, Some(first.as_str()), rest)

@@ -144,7 +144,10 @@ fn a_mistake_in_a_file_is_shown_where_it_is() {
         ),
     ] {
         shell.write("x.yaml", text);
-        shell.schism(&["run", "x.yaml"]).code(2).says(said);
+        shell
+            .schism(&["run", "x.yaml", "--list-cases"])
+            .code(2)
+            .says(said);
     }
     shell
         .schism(&[
