@@ -82,6 +82,9 @@ fn a_server_that_syncs_late_loses_acknowledged_messages_on_power_loss() {
         "lose-unsynced",
         "--time",
         "8s",
+        // Otherwise the whole stream is lost, and no read succeeds.
+        "--set",
+        "run.synced_start=true",
     ];
     shell
         .judged(&args)
@@ -196,11 +199,10 @@ fn a_run_logs_in_to_an_existing_server_and_removes_its_streams() {
 fn held_messages_come_again_after_a_kill() {
     let _alone = root::alone(&["nats-server"]);
     let shell = Shell::new();
-    super::applications::run(
-        &shell,
-        "run nats --lab 1 --workload consumers --faults kill --time 12s",
-    )
-    .code(0)
-    .says("PASS");
+    // Debian's version forgets its last acknowledgements when it is killed. See docs/targets/nats.md.
+    for more in ["kill --time 10s --expect redelivery", "none --time 3s"] {
+        let line = format!("run nats --lab 1 --workload consumers --faults {more}");
+        super::applications::run(&shell, &line).code(0).says("PASS");
+    }
     root::assert_nothing_left(shell.path());
 }

@@ -1,5 +1,7 @@
 //! Decides whether a call to Kafka that ended with an error may have taken effect.
 
+use std::time::Duration;
+
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Aborted, Code, Open, Unacknowledged, Unsent};
 use kit::{CallError, Certainty, ConnectError, ErrorClass, ErrorTable};
@@ -35,6 +37,10 @@ pub(crate) const NO_OFFSET: ErrorClass = ErrorClass::new(
     "no-offset",
     "the message was written, but the broker did not report its offset, so the call has no id to return",
 );
+const TOO_LATE: ErrorClass = ErrorClass::new(
+    "lock-expired",
+    "the broker refused the only attempt to acknowledge a message, because the client no longer holds it, so the call did not take effect",
+);
 pub(crate) const UNSUPPORTED: ErrorClass = ErrorClass::new(
     "unsupported",
     "the call names a set by a text, and sets on Kafka have numbers, so nothing was sent",
@@ -46,6 +52,7 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     IN_FLIGHT,
     NO_ANSWER,
     NO_OFFSET,
+    TOO_LATE,
     UNSUPPORTED,
     ErrorClass::new(
         "aborted",
@@ -148,6 +155,20 @@ pub(crate) fn of_change(error: &KrafkaError) -> CallError {
     }
 }
 
+/// The shortest time that the driver waits before it repeats a failed request (krafka, share_consumer/state.rs, `BACKOFF_INITIAL`).
+const RESENT_AFTER: Duration = Duration::from_millis(100);
+
+/// Creates the error for an acknowledgement. The driver does not tell whether it has sent it twice, but a quick answer shows that it has not.
+pub(crate) fn of_acknowledgement(error: &KrafkaError, took: Duration) -> CallError {
+    match error {
+        KrafkaError::Broker {
+            code: ErrorCode::InvalidRecordState,
+            ..
+        } if took < RESENT_AFTER => CallError::unsent(TOO_LATE.name, kit::causes(error)),
+        _ => of_change(error),
+    }
+}
+
 /// Creates the error for a read-only call. Such a call has no effect, so it counts as unsent even if it reached a server.
 pub(crate) fn of_read(error: &KrafkaError) -> CallError {
     CallError::unsent(NO_ANSWER.name, kit::causes(error))
@@ -197,9 +218,14 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_acknowledgement_may_be_the_retry_of_one_that_was_applied() {
+    fn a_refused_acknowledgement_has_failed_unless_it_may_be_a_retry() {
         let refused = KrafkaError::broker(ErrorCode::InvalidRecordState, "");
-        assert_eq!(of_change(&refused).certainty, MayHaveHappened);
+        let other = KrafkaError::broker(ErrorCode::NotLeaderForPartition, "");
+        let after =
+            |error, millis| of_acknowledgement(error, Duration::from_millis(millis)).certainty;
+        assert_eq!(after(&refused, 5), DidNotHappen);
+        assert_eq!(after(&refused, 100), MayHaveHappened);
+        assert_eq!(after(&other, 5), MayHaveHappened);
     }
 
     #[test]

@@ -207,6 +207,8 @@ fn serving(system: impl System + 'static, clients: Clients, caveats: Vec<Caveat>
         .serves::<Logs, _, _>(move |node| log.clone().open_log(node))
         .serves::<Queues, _, _>(open.clone())
         .serves::<Consumers, _, _>(consume)
+        // A poll may return the late answer to an earlier one.
+        .promising::<Consumers>("final-acks-with-prefetch")
         .serves::<Sets, _, _>(open.clone());
     let service = caveats.into_iter().fold(service, Service::explaining);
     match acks {

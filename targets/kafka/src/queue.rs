@@ -21,7 +21,7 @@ use krafka::{
 
 use crate::{
     KafkaClient,
-    errors::{IN_FLIGHT, Why, because, of_change, of_read, unsent},
+    errors::{IN_FLIGHT, Why, because, of_acknowledgement, of_change, of_read, unsent},
     log::number,
 };
 
@@ -156,6 +156,12 @@ impl Consumer for KafkaClient {
                 .await?;
             held.drain(..)
                 .try_for_each(|record| consumer.release(&record))?;
+            // A commit has one result for all that is pending, so a refused release must not be left for the next acknowledgement.
+            for released in consumer.commit().await?.into_values() {
+                if !matches!(released, Err(KrafkaError::Broker { .. })) {
+                    released?;
+                }
+            }
             *held = consumer.poll(WAIT).await?;
             Ok(held
                 .iter()
@@ -247,6 +253,7 @@ async fn settle(
     record: &ConsumerRecord,
     is_done: bool,
 ) -> Result<(), CallError> {
+    let began = Instant::now();
     if is_done {
         consumer.ack(record)
     } else {
@@ -257,7 +264,7 @@ async fn settle(
     let queue = TopicPartition::new(&*record.topic, record.partition);
     match committed.get(&queue) {
         Some(Ok(())) => Ok(()),
-        Some(Err(error)) => Err(of_change(error)),
+        Some(Err(error)) => Err(of_acknowledgement(error, began.elapsed())),
         None => Err(because(
             Why::Unacknowledged,
             "the broker did not report the result".to_owned(),

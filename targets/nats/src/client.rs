@@ -1,13 +1,13 @@
 //! A NATS client with one connection to the server of its node. Each workload has its own file, which implements its calls.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
-use kit::{AsClient, CallError, Certainty, Connector, Key, NO_CONNECTION, Node, Padding, Session};
+use kit::{AsClient, CallError, Certainty, Connector, NO_CONNECTION, Node, Padding, Session};
 use tokio::time::timeout;
 
 use crate::{
     connection::{Access, Link},
-    errors::{Ended, GONE, Why},
+    errors::{Ended, Why},
     jetstream::Store,
     log::Position,
     streams::{Layout, Stream},
@@ -31,13 +31,12 @@ pub struct NatsClient {
     node: Node,
     link: Link,
     padding: Padding,
+    pub(crate) workload: &'static str,
     pub(crate) stream: Stream,
     /// The sequence number of the message that was last written or read.
     pub(crate) revision: Option<i64>,
     /// The position up to which the client has read logs.
     pub(crate) position: Position,
-    /// The queues for which a JetStream consumer is known to exist.
-    pub(crate) consumers: BTreeSet<Key>,
 }
 
 impl Connector for Clients {
@@ -49,10 +48,10 @@ impl Connector for Clients {
             access: self.access,
             padding: self.padding,
             node,
+            workload,
             stream: Stream::of(workload, &self.layout),
             revision: None,
             position: Position::default(),
-            consumers: BTreeSet::new(),
         }))
     }
 }
@@ -87,25 +86,10 @@ impl NatsClient {
         Ok(())
     }
 
-    /// Creates the stream of the workload.
+    /// Creates the stream of the workload, before its first call. A stream that gets lost is not created again.
     pub(crate) async fn make_stream(&mut self) -> Result<(), CallError> {
         let link = self.link().await?;
         self.stream.create(&link).await.map_err(Ended::of_change)
-    }
-
-    /// Waits for an answer about the client's stream. If the answer is the error that the stream is gone, creates the stream
-    /// again and then returns that error. An application would likewise create a missing stream when it starts. The new stream
-    /// has none of the old messages.
-    pub(crate) async fn found<T>(
-        &mut self,
-        answer: impl Future<Output = Result<T, Ended>>,
-    ) -> Result<T, CallError> {
-        let answer = read(answer).await;
-        if answer.as_ref().is_err_and(|error| error.class == GONE.name) {
-            let link = self.link().await?;
-            read(self.stream.create(&link)).await?;
-        }
-        answer
     }
 
     /// Writes a message to the stream, and returns the message's sequence number.

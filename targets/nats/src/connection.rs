@@ -151,7 +151,7 @@ impl Link {
         select! {
             answer = self.client.send_request(subject, request) => answer.map_err(|error| match error.kind() {
                 RequestErrorKind::NoResponders => {
-                    Ended::new(Unheard, "no server answers: there is no leader, or JetStream is off")
+                    Ended::new(Unheard, "no server answers: the stream or consumer is gone or has no leader, or JetStream is off")
                 }
                 _ => Ended::new(Unanswered, kit::causes(&error)),
             }),

@@ -29,9 +29,13 @@ pub(crate) const NO_MESSAGE: u64 = 10037;
 /// The `err_code` if a stream does not exist.
 pub(crate) const NO_STREAM: u64 = 10059;
 
-pub(crate) const GONE: ErrorClass = ErrorClass::new(
+pub(crate) const CONNECTION_LOST: ErrorClass = ErrorClass::new(
+    "connection-lost",
+    "the connection broke before an answer arrived, or the answer could not be read, so a change may have taken effect",
+);
+const GONE: ErrorClass = ErrorClass::new(
     "no-stream",
-    "the stream does not exist, so the call did not take effect; the client creates the stream again",
+    "the stream does not exist, so the call did not take effect",
 );
 pub(crate) const IN_FLIGHT: ErrorClass = ErrorClass::new(
     "in-flight",
@@ -58,10 +62,7 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     NOT_CONNECTED,
     SET_CHANGED,
     STRANGE_ANSWER,
-    ErrorClass::new(
-        "connection-lost",
-        "the connection broke before an answer arrived, or the answer could not be read, so a change may have taken effect",
-    ),
+    CONNECTION_LOST,
     ErrorClass::new(
         "no-answer",
         "the server did not answer in time, as happens while a stream has no leader",
@@ -72,7 +73,7 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     ),
     ErrorClass::new(
         "no-responders",
-        "no server listens to the subject, because the stream has no leader or JetStream is off, so the call did not take effect",
+        "no server listens to the subject, because the stream or consumer is gone or has no leader, or JetStream is off, so the call did not take effect",
     ),
     ErrorClass::new(
         "not-stored",
@@ -100,7 +101,12 @@ const APPLIED: &str = "server/stream.go, processJetStreamMsg: one replica report
 pub const ROWS: &[Row] = &[
     Row::new(Unsent, DidNotHappen, NO_CONNECTION, UNSENT),
     Row::new(Unheard, DidNotHappen, "no-responders", UNHEARD),
-    Row::new(Unanswered, MayHaveHappened, "connection-lost", UNANSWERED),
+    Row::new(
+        Unanswered,
+        MayHaveHappened,
+        CONNECTION_LOST.name,
+        UNANSWERED,
+    ),
     Row::new(Silent, MayHaveHappened, "no-answer", UNANSWERED),
     Row::new(Code(WRONG_REVISION), DidNotHappen, "wrong-revision", BEFORE),
     Row::new(Code(NO_STREAM), DidNotHappen, GONE.name, REQUEST),

@@ -16,6 +16,9 @@ pub(crate) const SPACE: &str = "schism";
 /// The health check's answer for a server that has turned JetStream off.
 pub(crate) const DISABLED: &str = "JetStream is off on this server";
 
+/// The largest number of names in one answer (server/jetstream_api.go, `JSApiNamesLimit`).
+const NAMES: usize = 1024;
+
 /// A replica that is behind its leader.
 pub(crate) struct Behind {
     /// The name of the replica's node.
@@ -51,7 +54,7 @@ pub(crate) async fn look(link: &Link, layout: &Layout) -> Result<Option<Behind>,
     Ok(None)
 }
 
-/// Creates a durable consumer of the probe stream. No client uses it, so none would create it again if it got lost.
+/// Creates a durable consumer of the probe stream. It shows a loss of consumers under every workload.
 pub(crate) async fn make_witness(link: &Link, layout: &Layout) -> Result<(), String> {
     let probe = Stream::of(PROBE, layout);
     make_consumer(link, &probe.name, PROBE, &probe.subject(0))
@@ -59,18 +62,23 @@ pub(crate) async fn make_witness(link: &Link, layout: &Layout) -> Result<(), Str
         .map_err(words)
 }
 
-/// Checks that the consumer of [`make_witness`] still exists.
-pub(crate) async fn find_witness(link: &Link, layout: &Layout) -> Result<(), Complaint> {
-    let stream = Stream::of(PROBE, layout).name;
-    let names = link
-        .ask(&format!("CONSUMER.NAMES.{stream}"), &json!({}))
-        .await;
-    match names.map_err(words)?["consumers"][0] == PROBE {
-        true => Ok(()),
-        false => Err(Complaint::loss(format!(
-            "the stream {stream} has lost its durable consumer"
-        ))),
+/// Checks that the consumer of [`make_witness`] and those of the clients still exist.
+pub(crate) async fn find_consumers(link: &Link, layout: &Layout) -> Result<(), Complaint> {
+    let mut all = layout.consumers().clone();
+    all.insert(Stream::of(PROBE, layout).name, 1);
+    for (stream, made) in all {
+        let names = link
+            .ask(&format!("CONSUMER.NAMES.{stream}"), &json!({}))
+            .await;
+        let names = names.map_err(words)?;
+        let listed = names["consumers"].as_array().map_or(0, Vec::len);
+        if listed < NAMES.min(made as usize) {
+            return Err(Complaint::loss(format!(
+                "the stream {stream} has lost its durable consumer"
+            )));
+        }
     }
+    Ok(())
 }
 
 /// Returns the name of a server's node. A server that has replaced another is called `NODE+NUMBER`.

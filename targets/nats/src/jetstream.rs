@@ -138,7 +138,8 @@ impl Link {
                     to: answer.reply.ok_or_else(unfit)?.to_string(),
                 }))
             }
-            Some(StatusCode::NOT_FOUND) => Ok(None),
+            // The second status says that earlier requests get all messages that are ready.
+            Some(StatusCode::NOT_FOUND | StatusCode::TIMEOUT) => Ok(None),
             Some(status) => {
                 let why = answer.description.unwrap_or_default();
                 Err(Ended::new(Code(status.as_u16().into()), why))

@@ -19,6 +19,7 @@ mod jetstream;
 mod log;
 mod monitoring;
 mod options;
+mod prepared;
 mod product;
 mod queue;
 mod registers;

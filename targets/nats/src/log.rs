@@ -8,6 +8,7 @@ use kit::{CORRUPT_VALUE, CallError, Key, Log, NO_CONNECTION};
 
 use crate::{
     NatsClient,
+    client::read,
     errors::{Ended, NOT_CONNECTED},
     jetstream::Store,
 };
@@ -85,7 +86,7 @@ impl NatsClient {
         loop {
             let from = self.position.next.get(log).copied().unwrap_or(1);
             let link = self.link().await.map_err(keeping)?;
-            let next = self.found(link.next(&stream, &subject, from)).await;
+            let next = read(link.next(&stream, &subject, from)).await;
             let Some(message) = next.map_err(keeping)? else {
                 return Ok(None);
             };

@@ -4,14 +4,14 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use control::{Node, Password, System};
 use kit::{
-    AsClient, Attached, Attaching, ClientCertificate, Connector as _, Deployment, Holding, Login,
-    MoreOptions, Padding, Release, Servers, Service, Software,
+    AsClient, Attached, Attaching, ClientCertificate, Deployment, Holding, Login, MoreOptions,
+    Padding, Release, Servers, Service, Software,
 };
 use workloads::{Consumers, Logs, Queues, Registers, Sets, UniqueIds, Workload as _};
 
 use crate::{
     Nats, Options, PORT, attached::RunningServers, caveats, client::Clients, configuration,
-    connection::Access, options::Aim, software::NATS, streams::Layout,
+    connection::Access, options::Aim, prepared::Prepared, software::NATS, streams::Layout,
 };
 
 /// The target `nats`.
@@ -150,15 +150,18 @@ fn serving(
         layout,
         padding,
     };
-    let consumers = clients.clone();
+    let (queues, consumers) = (clients.clone(), clients.clone());
     let service = Service::new(system)
         .serves::<Consumers, _, _>(move |node| {
-            let opening = consumers.clone().connect(Consumers::NAME, node);
-            async { opening.await.map(|AsClient(client)| Holding::new(client)) }
+            Prepared::open(consumers.clone(), Consumers::NAME, node, Holding::new)
         })
+        // "Exactly Once Semantics": after a confirmed acknowledgement, a consumer never delivers the message again.
+        .promising::<Consumers>("final-acks")
         .serves_with::<Registers>(&clients)
         .serves_with::<Logs>(&clients)
-        .serves_with::<Queues>(&clients)
+        .serves::<Queues, _, _>(move |node| {
+            Prepared::open(queues.clone(), Queues::NAME, node, AsClient)
+        })
         .serves_with::<Sets>(&clients)
         .serves_with::<UniqueIds>(&clients);
     match replicas {

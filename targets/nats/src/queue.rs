@@ -6,13 +6,14 @@ use std::time::{Duration, Instant};
 
 use kit::{CallError, Key, Queue};
 use serde_json::json;
+use workloads::{Consumers, Workload as _};
 
 use crate::{
     NatsClient,
     client::read,
     connection::Link,
     errors::{Ended, IN_FLIGHT},
-    jetstream::{Delivery, Store, value},
+    jetstream::{Store, value},
 };
 
 /// The time after which a message without an acknowledgement is given to another client.
@@ -23,15 +24,14 @@ const PATIENCE: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(50);
 
 impl Queue for NatsClient {
-    async fn create(&mut self) -> Result<(), CallError> {
-        self.make_stream().await
-    }
-
     async fn enqueue(&mut self, queue: &Key, message: i64) -> Result<(), CallError> {
         let subject = self.stream.subject(queue);
-        let sent = self
-            .publish(subject, Store::Always, message.to_string())
-            .await;
+        // A second copy of a message would look like a delivery after its acknowledgement.
+        let store = match self.workload {
+            Consumers::NAME => Store::Once,
+            _ => Store::Always,
+        };
+        let sent = self.publish(subject, store, message.to_string()).await;
         sent.map(drop).map_err(Ended::of_change)
     }
 
@@ -43,7 +43,7 @@ impl Queue for NatsClient {
         let began = Instant::now();
         let link = self.link().await?;
         while began.elapsed() < PATIENCE {
-            if let Some(delivery) = self.take(&link, queue).await? {
+            if let Some(delivery) = read(link.pull(&stream, &consumer(queue))).await? {
                 let acknowledged = link.acknowledge(&delivery).await;
                 let message = value(&format!("a message of {subject}"), &delivery.data)?;
                 acknowledged.map_err(Ended::of_change)?;
@@ -59,28 +59,9 @@ impl Queue for NatsClient {
     }
 }
 
-impl NatsClient {
-    /// Takes a message from the consumer of a queue, if one is ready.
-    pub(crate) async fn take(
-        &mut self,
-        link: &Link,
-        queue: &Key,
-    ) -> Result<Option<Delivery>, CallError> {
-        let (stream, consumer) = (&self.stream.name, format!("queue-{queue}"));
-        // Create the consumer first, because a server does not answer requests about a consumer that does not exist.
-        if !self.consumers.remove(queue) {
-            read(make_consumer(
-                link,
-                stream,
-                &consumer,
-                &self.stream.subject(queue),
-            ))
-            .await?;
-        }
-        let pulled = read(link.pull(stream, &consumer)).await?;
-        self.consumers.insert(queue.clone());
-        Ok(pulled)
-    }
+/// Returns the name of a queue's consumer.
+pub(crate) fn consumer(queue: &Key) -> String {
+    format!("queue-{queue}")
 }
 
 /// Creates the consumer of a queue. If it exists already, this changes nothing.

@@ -5,6 +5,7 @@ use kit::{CallError, Key, Registers};
 
 use crate::{
     NatsClient,
+    client::read,
     errors::{Ended, WRONG_REVISION, Why::Code},
     jetstream::Store,
 };
@@ -48,7 +49,7 @@ impl NatsClient {
     async fn entry(&mut self, key: &Key) -> Result<Option<(i64, i64)>, CallError> {
         let link = self.link().await?;
         let (stream, subject) = (self.stream.name.clone(), self.stream.subject(key));
-        let entry = self.found(link.last(&stream, &subject)).await?;
+        let entry = read(link.last(&stream, &subject)).await?;
         self.revision = entry.as_ref().map(|entry| entry.sequence);
         entry
             .map(|entry| Ok((entry.value(&subject)?, entry.sequence)))

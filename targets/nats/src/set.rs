@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use crate::{
     NatsClient,
+    client::read,
     errors::{Ended, SET_CHANGED, STRANGE_ANSWER},
     jetstream::{Store, value},
 };
@@ -30,7 +31,7 @@ impl Set for NatsClient {
         let mut pages = Pages::default();
         loop {
             let filter = json!({ "subjects_filter": all, "offset": pages.subjects });
-            let page = self.found(link.ask(&ask, &filter)).await?;
+            let page = read(link.ask(&ask, &filter)).await?;
             if pages.add(&page)? {
                 self.revision = pages.sequence;
                 return Ok(pages.elements);

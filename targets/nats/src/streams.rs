@@ -1,6 +1,10 @@
 //! The JetStream streams that clients use, one for each workload.
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::{
+    collections::BTreeMap,
+    fmt::Display,
+    sync::{Mutex, MutexGuard, PoisonError},
+};
 
 use serde_json::{Value, json};
 use workloads::{Consumers, Queues, Registers, UniqueIds, Workload as _};
@@ -21,6 +25,7 @@ pub(crate) struct Layout {
     /// The number of replicas of each stream.
     pub(crate) replicas: usize,
     settings: BTreeMap<String, String>,
+    consumers: Mutex<BTreeMap<String, u32>>,
 }
 
 impl Layout {
@@ -29,7 +34,15 @@ impl Layout {
             space: space.to_owned(),
             replicas,
             settings: settings.clone(),
+            consumers: Mutex::default(),
         }
+    }
+
+    /// Returns how many consumers the clients have created on each stream.
+    pub(crate) fn consumers(&self) -> MutexGuard<'_, BTreeMap<String, u32>> {
+        self.consumers
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -51,6 +64,7 @@ impl Stream {
             space,
             replicas,
             settings,
+            ..
         } = layout;
         let name = format!("{space}_{workload}");
         let (name, prefix, more) = match workload {

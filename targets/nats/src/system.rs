@@ -125,13 +125,13 @@ impl Nats {
         self.layout.replicas
     }
 
-    /// Checks that a durable consumer, and with it its stream, outlives all faults.
+    /// Checks that the durable consumers, and with them their streams, outlive all faults.
     async fn witness(&self, node: &Node) -> Result<(), kit::Complaint> {
         let link = self.access.open(node).await.map_err(String::from)?;
         // A single replica may be on another node, whose damaged files would excuse the loss.
         let replicated = self.replicas_each() > 1 || self.nodes.len() == 1;
         if self.witnessed.load(Ordering::Relaxed) && replicated {
-            return health::find_witness(&link, &self.layout).await;
+            return health::find_consumers(&link, &self.layout).await;
         }
         health::make_witness(&link, &self.layout).await?;
         self.witnessed.store(true, Ordering::Relaxed);
@@ -197,6 +197,7 @@ impl System for Nats {
         kit::clear(cluster, self, &self.nodes)?;
         self.release.prepare(cluster)?;
         self.witnessed.store(false, Ordering::Relaxed);
+        self.layout.consumers().clear();
         let check = self
             .release
             .script(CONFIGURED, [HOME, &self.options.sync_interval])

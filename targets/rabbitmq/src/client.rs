@@ -1,11 +1,11 @@
 //! A RabbitMQ client with one connection to one node, and one channel. The calls of each workload are in a separate file.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use kit::{CallError, Certainty, NO_CONNECTION, Node, Session};
+use kit::{CallError, Certainty, Key, NO_CONNECTION, Node, Session};
 use lapin::{
     BasicProperties, Channel, Confirmation, Connection,
     options::{BasicPublishOptions, ConfirmSelectOptions, QueueDeclareOptions},
@@ -57,6 +57,8 @@ pub struct RabbitmqClient {
     /// The connection. When the client is dropped, the connection closes, and the server redelivers this client's unacknowledged
     /// messages to other clients.
     pub(crate) connection: Connection,
+    /// The queues from which the server sends messages to this client.
+    pub(crate) subscriptions: BTreeMap<Key, lapin::Consumer>,
 }
 
 impl Clients {
@@ -71,6 +73,7 @@ impl Clients {
             node,
             channel,
             connection,
+            subscriptions: BTreeMap::new(),
         })
     }
 }
@@ -94,6 +97,11 @@ impl RabbitmqClient {
         if declared.names().contains(name) {
             return Ok(());
         }
+        self.create_queue(name, kind).await
+    }
+
+    /// Creates a queue of the type `kind`, unless it exists.
+    pub(crate) async fn create_queue(&self, name: &str, kind: &str) -> Result<(), CallError> {
         let mut arguments = FieldTable::default();
         arguments.insert("x-queue-type".into(), AMQPValue::LongString(kind.into()));
         if kind == Queues::Quorum.kind() {
@@ -106,7 +114,7 @@ impl RabbitmqClient {
         let durable = QueueDeclareOptions::durable();
         let made = self.channel.queue_declare(name.into(), durable, arguments);
         made.await.map_err(|e| of_question(&e))?;
-        declared.names().insert(name.to_owned());
+        self.clients.declared.names().insert(name.to_owned());
         Ok(())
     }
 
@@ -135,7 +143,7 @@ impl RabbitmqClient {
         match sent.await.map_err(|e| of_message(&e))? {
             Confirmation::Ack(None) => Ok(()),
             Confirmation::Ack(Some(back)) | Confirmation::Nack(Some(back)) => {
-                // The server sent the message back, so the queue may be gone. Forget the queue, so that it is declared again.
+                // The queue may be gone. A log is then declared again; that hides nothing, since all its messages are read at the end.
                 self.clients.declared.names().remove(queue);
                 Err(TABLE.of_change(&back.reply_code, back.reply_text.to_string()))
             }

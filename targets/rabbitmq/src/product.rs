@@ -15,6 +15,7 @@ use crate::{
     connection::Access,
     log::Reader,
     options::USUAL_VHOST,
+    prepared::Prepared,
     software::SOFTWARE,
 };
 
@@ -160,14 +161,8 @@ fn serving(
         declared,
     };
     let (readers, consumers) = (clients.clone(), clients.clone());
-    let consume = move |node| {
-        let opening = consumers.clone().open(node);
-        async { opening.await.map(kit::Holding::new) }
-    };
-    let open = move |node| {
-        let opening = clients.clone().open(node);
-        async { opening.await.map(AsClient) }
-    };
+    let consume = move |node| Prepared::open(consumers.clone(), node, kit::Holding::new);
+    let open = move |node| Prepared::open(clients.clone(), node, AsClient);
     let read = move |node| {
         let opening = Reader::open(readers.clone(), node);
         async { opening.await.map(AsClient) }

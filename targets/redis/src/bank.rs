@@ -11,7 +11,7 @@ use crate::{RedisClient, stored::Stored};
 /// The script that moves the amount `ARGV[3]` from the account `ARGV[1]` to the account `ARGV[2]`. If the first account has too
 /// little money, the script changes nothing and returns 0.
 const TRANSFER: &str = "local held = redis.call('HGET', KEYS[1], ARGV[1]) \
-    if not held then return {err = 'ERR the account does not exist'} end \
+    if not held or redis.call('HEXISTS', KEYS[1], ARGV[2]) == 0 then return {err = 'ERR the account does not exist'} end \
     if not tonumber(held) then return {err = 'GARBAGE ' .. held} end \
     if tonumber(held) < tonumber(ARGV[3]) then return 0 end \
     redis.call('HINCRBY', KEYS[1], ARGV[1], -ARGV[3]) redis.call('HINCRBY', KEYS[1], ARGV[2], ARGV[3]) return 1";

@@ -34,7 +34,7 @@ pub(crate) struct Position {
 }
 
 /// Creates the command that appends a message to a stream.
-pub(crate) fn add(stream: &str, message: i64) -> Cmd {
+fn add(stream: &str, message: i64) -> Cmd {
     let mut add = cmd("XADD");
     add.arg(stream).arg("*").arg(FIELD).arg(message);
     add

@@ -11,7 +11,7 @@ use redis::{Cmd, cmd};
 use crate::{
     RedisClient,
     errors::{GROUP_EXISTS, IN_FLIGHT, NO_GROUP, strange},
-    log::{Entries, add, message},
+    log::{Entries, FIELD, message},
     stored::optional,
 };
 
@@ -31,10 +31,7 @@ impl Queue for RedisClient {
         let name = self.name("queue", queue);
         match self.options.streams {
             false => self.change(&name, &Cmd::lpush(&name, message)).await,
-            true => {
-                let added: Result<String, _> = self.change(&name, &add(&name, message)).await;
-                added.map(drop)
-            }
+            true => self.put(&name, message).await,
         }
     }
 
@@ -48,12 +45,40 @@ impl Queue for RedisClient {
 }
 
 impl RedisClient {
+    /// Adds a message to a stream. The consumer group is created only together with its stream, because a new group would hide that
+    /// the server has lost the old one.
+    async fn put(&mut self, stream: &str, message: i64) -> Result<(), CallError> {
+        let mut add = cmd("XADD");
+        add.arg(stream)
+            .arg("NOMKSTREAM")
+            .arg("*")
+            .arg(FIELD)
+            .arg(message);
+        while self.change::<Option<String>>(stream, &add).await?.is_none() {
+            let mut make = cmd("XGROUP");
+            make.arg("CREATE").arg(stream).arg(GROUP);
+            make.arg(0).arg("MKSTREAM");
+            if let Err(error) = self.change::<String>(stream, &make).await
+                && error.class != GROUP_EXISTS.name
+            {
+                return Err(error);
+            }
+        }
+        Ok(())
+    }
+
     /// Takes a message from a stream. Returns `None` only if every message has been acknowledged. An unacknowledged message
     /// still counts as queued: if the client that took it dies, the stream delivers the message again.
     async fn take(&mut self, stream: &str) -> Result<Option<i64>, CallError> {
         let began = Instant::now();
         while began.elapsed() < PATIENCE {
-            let mut given = self.fresh(stream).await?;
+            let mut given = match self.fresh(stream).await {
+                Err(error) if error.class == NO_GROUP.name => {
+                    let exists: bool = self.read(stream, &Cmd::exists(stream)).await?;
+                    return if exists { Err(error) } else { Ok(None) };
+                }
+                given => given?,
+            };
             if given.is_empty() {
                 given = self.left(stream).await?;
             }
@@ -77,26 +102,13 @@ impl RedisClient {
         Err(CallError::unsent(IN_FLIGHT.name, why))
     }
 
-    /// Asks for a message that no client has had yet. Creates the consumer group if there is none.
+    /// Asks for a message that no client has had yet.
     async fn fresh(&mut self, stream: &str) -> Result<Entries, CallError> {
         let mut ask = cmd("XREADGROUP");
         ask.arg("GROUP").arg(GROUP).arg(CONSUMER);
         ask.arg("COUNT").arg(1).arg("STREAMS").arg(stream).arg(">");
         // This command counts as a read, because it cannot remove a message: the message stays queued until it is acknowledged.
-        let answer = self.read(stream, &ask).await;
-        let answer: Option<Vec<(String, Entries)>> = match answer {
-            Err(error) if error.class == NO_GROUP.name => {
-                let mut make = cmd("XGROUP");
-                make.arg("CREATE").arg(stream).arg(GROUP);
-                make.arg(0).arg("MKSTREAM");
-                let made: Result<String, _> = self.change(stream, &make).await;
-                match made {
-                    Err(error) if error.class != GROUP_EXISTS.name => return Err(error),
-                    _ => self.read(stream, &ask).await?,
-                }
-            }
-            answer => answer?,
-        };
+        let answer: Option<Vec<(String, Entries)>> = self.read(stream, &ask).await?;
         let streams = answer.unwrap_or_default();
         Ok(streams.into_iter().flat_map(|(_, given)| given).collect())
     }

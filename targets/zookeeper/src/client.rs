@@ -82,10 +82,23 @@ impl ZookeeperClient {
         }
     }
 
-    /// Creates a persistent znode and its parents, unless they exist.
+    /// Creates the znode of the workload and its parents, before the first call.
+    pub(crate) async fn make_space(&mut self) -> Result<(), CallError> {
+        let lasting = CreateMode::Persistent.with_acls(Acls::anyone_all());
+        let space = self.space.clone();
+        self.session()?
+            .mkdir(&space, &lasting)
+            .await
+            .map_err(of_read)
+    }
+
+    /// Creates a persistent znode, unless it exists. Fails if the server has lost its parent.
     pub(crate) async fn folder(&mut self, path: &str) -> Result<(), CallError> {
         let lasting = CreateMode::Persistent.with_acls(Acls::anyone_all());
-        self.session()?.mkdir(path, &lasting).await.map_err(of_read)
+        match self.session()?.create(path, &[], &lasting).await {
+            Ok(_) | Err(Error::NodeExists) => Ok(()),
+            Err(error) => Err(of_read(error)),
+        }
     }
 
     /// Creates a znode, and returns its metadata. If `mode` is sequential, also returns the sequence number that the server

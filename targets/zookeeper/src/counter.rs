@@ -8,8 +8,7 @@ use crate::{ZookeeperClient, errors::of_change};
 
 impl Counter for ZookeeperClient {
     async fn create(&mut self) -> Result<(), CallError> {
-        let space = self.space.clone();
-        self.folder(&space).await
+        self.make_space().await
     }
 
     /// Adds an amount, and tries again until the write is accepted. The server refuses the write if another client changed the

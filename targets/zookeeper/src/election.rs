@@ -13,8 +13,7 @@ use crate::{
 
 impl Election for ZookeeperClient {
     async fn create(&mut self) -> Result<(), CallError> {
-        let space = self.space.clone();
-        self.folder(&space).await
+        self.make_space().await
     }
 
     /// Returns the leader according to the server that this client is connected to. That server may lag behind and return an

@@ -18,8 +18,15 @@ use crate::{
 };
 
 impl Lock for ZookeeperClient {
+    async fn create(&mut self) -> Result<(), CallError> {
+        self.make_space().await
+    }
+
     async fn acquire(&mut self, lock: &Key) -> Result<Option<i64>, CallError> {
         let owners = format!("{}/{lock}/owners", self.space);
+        if self.get(&owners).await?.is_none() {
+            self.folder(&format!("{}/{lock}", self.space)).await?;
+        }
         self.folder(&owners).await?;
         if !self.children(&owners).await?.is_empty() {
             return Ok(None);

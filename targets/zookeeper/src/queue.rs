@@ -7,6 +7,10 @@ use zookeeper_client::{CreateMode, Error};
 use crate::{ZookeeperClient, errors::of_change};
 
 impl Queue for ZookeeperClient {
+    async fn create(&mut self) -> Result<(), CallError> {
+        self.make_space().await
+    }
+
     async fn enqueue(&mut self, queue: &Key, message: i64) -> Result<(), CallError> {
         let queue = format!("{}/{queue}", self.space);
         self.folder(&queue).await?;

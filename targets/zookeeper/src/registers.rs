@@ -7,8 +7,7 @@ use crate::{ZookeeperClient, errors::of_change};
 
 impl Registers for ZookeeperClient {
     async fn create(&mut self) -> Result<(), CallError> {
-        let space = self.space.clone();
-        self.folder(&space).await
+        self.make_space().await
     }
 
     async fn read(&mut self, key: &Key) -> Result<Option<i64>, CallError> {

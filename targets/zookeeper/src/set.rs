@@ -9,6 +9,10 @@ use crate::{
 };
 
 impl Set for ZookeeperClient {
+    async fn create(&mut self) -> Result<(), CallError> {
+        self.make_space().await
+    }
+
     async fn add(&mut self, set: &Key, element: i64) -> Result<(), CallError> {
         let set = format!("{}/{set}", self.space);
         self.folder(&set).await?;

@@ -7,8 +7,7 @@ use crate::{ZookeeperClient, errors::of_change};
 
 impl UniqueIds for ZookeeperClient {
     async fn create(&mut self) -> Result<(), CallError> {
-        let space = self.space.clone();
-        self.folder(&space).await
+        self.make_space().await
     }
 
     async fn generate(&mut self) -> Result<Key, CallError> {
