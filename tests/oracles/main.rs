@@ -1,10 +1,11 @@
 //! Tests on every target that nothing broken passes, and that nothing correct is blamed. Each file `targets/CRATE/oracles/NAME.yaml`
-//! describes one system (see [`row::Row`]). If this build has that system, the file gives three tests:
+//! describes one system (see [`row::Row`]). If this build has that system, the file gives these tests:
 //!
 //! - `CRATE::NAME::healthy`: a run without faults passes.
 //! - `CRATE::NAME::broken`: the test stores garbage and aborts a server behind schism's back. The run fails, with the findings
 //!   `corrupt-value` and `crashed`.
-//! - `CRATE::NAME::install`, only with `SCHISM_PROPERTY_INSTALL=1`: fetches what the other two need.
+//! - `CRATE::NAME::nightly::without_WHAT`, for each of its `removals`: the test removes data during the run, which must not pass.
+//! - `CRATE::NAME::install`, only with `SCHISM_PROPERTY_INSTALL=1`: fetches what the others need.
 //!
 //! After each run, `schism explain` must know each class of errors that was recorded, and nothing may be left. Every test has its
 //! own lab and looks only at what it started, so tests can run at once.
@@ -14,7 +15,7 @@ mod row;
 mod trial;
 
 use std::{
-    env,
+    env, fs,
     path::PathBuf,
     process::{Command, ExitCode},
 };
@@ -36,11 +37,26 @@ fn main() -> ExitCode {
         true => Ok(()),
         false => Err(format!("there is no file in targets/*/oracles for {missing:?}").into()),
     };
-    let mut trials = vec![Trial::test("every_target_has_a_row", complete)];
+    let removing = rows
+        .iter()
+        .filter(|(_, row)| row.as_ref().is_ok_and(|row| !row.removals.is_empty()));
+    let removing = Vec::from_iter(removing.map(|((_, name), _)| name.clone()));
+    let mut trials = vec![
+        Trial::test("every_target_has_a_row", complete),
+        Trial::test("every_hunted_system_has_a_removal", move || {
+            are_all_hunted_among(&removing)
+        }),
+    ];
     for ((folder, name), row) in rows {
         let test = |word: &str| format!("{folder}::{}::{word}", name.replace('-', "_"));
         let row = match row {
-            Ok(row) if folder == "adapter" || built.contains(&name) => row,
+            Ok(row)
+                if folder == "adapter"
+                    || built.contains(&name)
+                    || row.run.first().is_some_and(|target| built.contains(target)) =>
+            {
+                row
+            }
             Ok(_) => continue,
             Err(why) => {
                 trials.push(Trial::test(test("is_valid"), || Err(why.into())));
@@ -52,20 +68,48 @@ fn main() -> ExitCode {
             let install = Trial::test(test("install"), move || row.install());
             trials.push(install.with_ignored_flag(true));
         }
-        for (word, condition) in [
+        let usual = [
             ("healthy", Condition::Healthy),
             ("broken", Condition::Broken),
-        ] {
-            let row = row.clone();
-            let trial = Trial::test(test(word), move || attempt(&row, condition, loud));
+        ];
+        let usual = usual.map(|(word, condition)| (test(word), row.clone(), condition));
+        let removals = row.removals.iter().map(|(what, removal)| {
+            (
+                test(&format!("nightly::without_{what}")),
+                row.with(removal),
+                Condition::Removed(removal.clone()),
+            )
+        });
+        for (name, row, condition) in usual.into_iter().chain(removals) {
+            let trial = Trial::test(name, move || attempt(&row, &condition, loud));
             trials.push(trial.with_ignored_flag(true));
         }
     }
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
+/// Fails unless each system in the table of hunts has one of these names.
+fn are_all_hunted_among(names: &[String]) -> Result<(), Failed> {
+    let page = fs::read_to_string(format!("{}/docs/findings/README.md", project()))?;
+    let (_, table) = page
+        .split_once("\n| release |")
+        .ok_or("the table of hunts is gone")?;
+    let lines = table
+        .lines()
+        .skip(2)
+        .map_while(|line| line.strip_prefix("| ")?.split(' ').next());
+    let mut missing =
+        Vec::from_iter(lines.map(|system| system.to_lowercase().replace("postgresql", "postgres")));
+    assert!(!missing.is_empty(), "the table of hunts is empty");
+    missing.retain(|system| !names.contains(system));
+    match missing.is_empty() {
+        true => Ok(()),
+        false => Err(format!("targets/*/oracles has no `removals` for {missing:?}").into()),
+    }
+}
+
 /// Carries out a trial. It fails if this machine lacks what the row needs.
-fn attempt(row: &Row, condition: Condition, loud: bool) -> Result<(), Failed> {
+fn attempt(row: &Row, condition: &Condition, loud: bool) -> Result<(), Failed> {
     match row.lacking() {
         lacking if lacking.is_empty() => trial::run(row, condition, loud),
         lacking => Err(format!("this machine lacks {}", lacking.join(", ")).into()),

@@ -36,6 +36,23 @@ pub(crate) struct Row {
     pub(crate) garbage: String,
     /// A script that aborts a server. It runs once, on the last node. The default sends SIGABRT to the daemon in the pid file.
     pub(crate) abort: Option<String>,
+    /// The ways to remove data with the system's own client, by what they remove.
+    #[serde(default)]
+    pub(crate) removals: BTreeMap<String, Removal>,
+}
+
+/// A loss of data in the middle of a run.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Removal {
+    /// The arguments of `schism run`, in place of the row's.
+    run: Vec<String>,
+    /// The length of the workload, if the script needs more than the row's.
+    time: Option<String>,
+    /// A script that runs once, in the same place as `garbage`.
+    pub(crate) script: String,
+    /// The code of a finding that the run must have. Without one, the verdict may also be `unknown`.
+    pub(crate) finding: Option<String>,
 }
 
 /// Reads all rows, by their paths below `targets`: the name of the crate, and the name of the file.
@@ -68,6 +85,15 @@ fn read(path: &Path) -> Result<Row, Box<dyn std::error::Error>> {
 }
 
 impl Row {
+    /// Returns the row with the run of a removal.
+    pub(crate) fn with(&self, removal: &Removal) -> Self {
+        Self {
+            run: removal.run.clone(),
+            time: removal.time.clone().or(self.time.clone()),
+            ..self.clone()
+        }
+    }
+
     /// Returns what the row needs and this machine lacks.
     pub(crate) fn lacking(&self) -> Vec<&str> {
         const LOOK: &str = r#"case $1 in /*) [ -e "$1" ] ;; *) command -v "$1" ;; esac"#;

@@ -14,7 +14,11 @@ use std::{
 use libtest_mimic::Failed;
 use serde_json::Value;
 
-use crate::{place::Place, row::Row, schism};
+use crate::{
+    place::Place,
+    row::{Removal, Row},
+    schism,
+};
 
 /// The script that aborts a server, unless the row has its own.
 const ABORT: &str = r#"for file in /run/schism-*.pid; do read -r pid _ <"$file" && kill -ABRT "$pid" || exit; done"#;
@@ -22,17 +26,20 @@ const ABORT: &str = r#"for file in /run/schism-*.pid; do read -r pid _ <"$file" 
 const PATIENCE: Duration = Duration::from_secs(900);
 /// The pause between two looks at a run.
 const GLANCE: Duration = Duration::from_millis(50);
+/// The number of calls that succeed before data is removed.
+const BEFORE_REMOVAL: usize = 100;
 
 /// What a trial does to the system.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug)]
 pub(crate) enum Condition {
     Healthy,
     Broken,
+    Removed(Removal),
 }
 
 /// Carries out a trial. If `loud`, prints what happened even if the trial passes.
 #[expect(clippy::print_stderr, reason = "--nocapture asks for it")]
-pub(crate) fn run(row: &Row, condition: Condition, loud: bool) -> Result<(), Failed> {
+pub(crate) fn run(row: &Row, condition: &Condition, loud: bool) -> Result<(), Failed> {
     let mut place = Place::new(row)?;
     let mut story = String::new();
     let Err(failed) = judge(row, condition, &place, &mut story) else {
@@ -47,11 +54,16 @@ pub(crate) fn run(row: &Row, condition: Condition, loud: bool) -> Result<(), Fai
 }
 
 #[expect(clippy::print_stderr, reason = "`.ci/apart` lists each retry")]
-fn judge(row: &Row, condition: Condition, place: &Place, story: &mut String) -> Result<(), Failed> {
+fn judge(
+    row: &Row,
+    condition: &Condition,
+    place: &Place,
+    story: &mut String,
+) -> Result<(), Failed> {
     let mut code = execute(row, condition, place, story)?;
     // On a busy machine, a healthy run may complete too few calls for a verdict, and a system may not start in time. Only a run
     // without a verdict is repeated.
-    if code == Some(4) || condition == Condition::Healthy && code == Some(3) {
+    if code == Some(4) || matches!(condition, Condition::Healthy) && code == Some(3) {
         eprintln!("retried: exit {}", code.unwrap_or_default());
         place.is_clean()?;
         code = execute(row, condition, place, story)?;
@@ -59,6 +71,12 @@ fn judge(row: &Row, condition: Condition, place: &Place, story: &mut String) -> 
     let (expected, findings): (_, &[&str]) = match condition {
         Condition::Healthy => (0, &[]),
         Condition::Broken => (1, &["corrupt-value", "crashed"]),
+        Condition::Removed(Removal {
+            finding: Some(finding),
+            ..
+        }) => (1, &[finding.as_str()]),
+        Condition::Removed(_) if code == Some(3) => (3, &[]),
+        Condition::Removed(_) => (1, &[]),
     };
     if code != Some(expected) {
         return Err(format!("the exit code is {code:?}, and should be {expected}").into());
@@ -99,7 +117,7 @@ fn classes_are_explained(place: &Place) -> Result<(), Failed> {
 /// Runs schism once, and returns its exit code. Adds its output to `story`.
 fn execute(
     row: &Row,
-    condition: Condition,
+    condition: &Condition,
     place: &Place,
     story: &mut String,
 ) -> Result<Option<i32>, Failed> {
@@ -120,6 +138,7 @@ fn execute(
     let sabotaged = match condition {
         Condition::Healthy => Ok(()),
         Condition::Broken => sabotage(row, time, place, &mut run, story),
+        Condition::Removed(removal) => remove(removal, place, &mut run, story),
     };
     while run.goes_on() {}
     let status = run.child.try_wait()?;
@@ -187,6 +206,30 @@ fn sabotage(
             .map(drop)
             .map_err(|why| format!("`abort` failed with {why}").into())
     })
+}
+
+/// Removes data as soon as the clients have stored some.
+fn remove(
+    removal: &Removal,
+    place: &Place,
+    run: &mut Run,
+    story: &mut String,
+) -> Result<(), Failed> {
+    let latest = place.path().join("runs/latest");
+    let mut journal = Growing::default();
+    for _ in 0..BEFORE_REMOVAL {
+        while !journal.has(&latest.join("history.jsonl"), r#""type":"ok""#) {
+            if !run.goes_on() {
+                return Err("too few calls succeeded".into());
+            }
+        }
+    }
+    let said = place.script(1, Some(run.child.id()), &removal.script);
+    story.push_str(&said.map_err(|why| format!("the removal failed with {why}"))?);
+    if Growing::default().has(&latest.join("events.jsonl"), r#""name":"final reads""#) {
+        story.push_str("the removal ended only after the workload, which may need more `time`\n");
+    }
+    Ok(())
 }
 
 /// Reads a time such as `20s` or `2m`.

@@ -7,3 +7,9 @@ garbage: |
   for key in $(etcdctl get schism/ --prefix --keys-only --sort-by=CREATE --order=DESCEND --limit=8); do
     etcdctl put "$key" 4x2
   done
+removals:
+  keys:
+    run: [etcd, --workload, set]
+    finding: lost-element
+    script: |
+      ETCDCTL_API=3 etcdctl --endpoints "http://$ADDRESS:2379" del '' --prefix

@@ -28,3 +28,20 @@ garbage: |
       server.sendall(pack(">i", len(request)) + request)
       server.recv(4096)
   END
+removals:
+  records:
+    run: [kafka, --workload, set]
+    time: 12s
+    finding: lost-element
+    # The request DeleteRecords in version 1, up to the end of the topic. Kafka's Java client can take longer to start than the run lasts.
+    script: |
+      python3 - "$ADDRESS" <<'END'
+      import socket, sys
+      from struct import pack
+
+      topic = b"schism-set-0"
+      request = pack(">hhihih", 21, 1, 0, -1, 1, len(topic)) + topic + pack(">iiqi", 1, 0, -1, 10000)
+      server = socket.create_connection((sys.argv[1], 9092), 15)
+      server.sendall(pack(">i", len(request)) + request)
+      assert server.recv(4096).endswith(b"\0\0"), "the broker has refused"
+      END

@@ -5,3 +5,9 @@ install: |
   apt-get install -y -qq --no-install-recommends mariadb-server galera-4 rsync
 garbage: |
   mariadb --no-defaults --socket=/var/lib/schism-mariadb/socket -e "UPDATE schism.lists SET val = '4x2'"
+removals:
+  rows:
+    run: [mariadb, --workload, set]
+    finding: lost-element
+    script: |
+      mariadb --no-defaults --socket=/var/lib/schism-mariadb/socket -e "TRUNCATE schism.elements"

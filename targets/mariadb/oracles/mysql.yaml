@@ -7,3 +7,9 @@ install: |
   chmod -R a+rX . && mv "$new" /opt/schism-releases/mysql-8.4.2
 garbage: |
   /opt/schism-releases/mysql-8.4.2/bin/mysql --defaults-file=/var/lib/schism-mysql/client.cnf -h "$ADDRESS" -e "UPDATE schism.lists SET val = '4x2'"
+removals:
+  rows:
+    run: [mysql, --workload, set]
+    finding: lost-element
+    script: |
+      /opt/schism-releases/mysql-8.4.2/bin/mysql --defaults-file=/var/lib/schism-mysql/client.cnf -h "$ADDRESS" -e "TRUNCATE schism.elements"

@@ -13,3 +13,9 @@ garbage: |
   change = {"q": {}, "u": {"$set": {"value": "4x2"}}, "multi": True}
   wire.Server(sys.argv[1]).log_in().call("schism", update="registers", updates=[change])
   END
+removals:
+  collection:
+    run: [mongodb, --workload, set]
+    finding: lost-element
+    script: |
+      PYTHONPATH=/var/lib/schism-mongodb python3 -B -c 'import sys, wire; wire.Server(sys.argv[1]).log_in().call("schism", drop="sets")' "$ADDRESS"

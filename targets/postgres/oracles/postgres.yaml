@@ -8,3 +8,9 @@ abort: |
   read -r postmaster _ </run/schism-postgres.pid
   read -r child _ <"/proc/$postmaster/task/$postmaster/children"
   kill -ABRT "$child"
+removals:
+  rows:
+    run: [postgres, --workload, set]
+    finding: lost-element
+    script: |
+      psql -X -h /var/lib/schism-postgres -U postgres -c "DELETE FROM schism.elements"

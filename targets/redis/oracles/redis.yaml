@@ -7,3 +7,15 @@ garbage: |
   REDISCLI_AUTH=$(sed -n 's/^requirepass //p' /var/lib/schism-redis/redis.conf | tr -d '"')
   export REDISCLI_AUTH
   redis-cli -h "$ADDRESS" SET schism:counter:0 4x2
+removals:
+  keys:
+    run: [redis, --workload, set]
+    finding: lost-element
+    script: |
+      REDISCLI_AUTH=$(sed -n 's/^requirepass //p' /var/lib/schism-redis/redis.conf | tr -d '"') \
+        redis-cli -h "$ADDRESS" FLUSHALL
+  group:
+    run: [redis, --workload, queue, --set, target.streams=true, --set, workloads.queue.keys=1]
+    script: |
+      REDISCLI_AUTH=$(sed -n 's/^requirepass //p' /var/lib/schism-redis/redis.conf | tr -d '"') \
+        redis-cli -h "$ADDRESS" XGROUP DESTROY schism:queue:0 schism
