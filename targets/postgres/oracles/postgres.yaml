@@ -14,3 +14,8 @@ removals:
     finding: lost-element
     script: |
       psql -X -h /var/lib/schism-postgres -U postgres -c "DELETE FROM schism.elements"
+  old_rows:
+    run: [postgres, --workload, predicates, --set, target.isolation=read-committed]
+    finding: lost-write
+    script: |
+      psql -X -h /var/lib/schism-postgres -U postgres -c "DELETE FROM schism.entries WHERE grp = 0"

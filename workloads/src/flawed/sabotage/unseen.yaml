@@ -19,7 +19,10 @@
   ways: [applied twice]
   except: [exactly-once]
   why: A message may come more than once.
-- workloads: [consumers, broadcast]
+- workloads: [consumers]
+  ways: [applied twice]
+  why: A message may come more than once. The stronger levels exclude that only after its acknowledgement.
+- workloads: [broadcast]
   ways: [applied twice]
   why: A message may come more than once.
 - workloads: [job]
