@@ -47,6 +47,8 @@ pub(crate) struct Clients {
     /// The prefix of all queue names.
     pub(crate) space: Arc<str>,
     pub(crate) declared: Arc<Declared>,
+    /// The nodes, if schism has started their servers.
+    pub(crate) nodes: Arc<[Node]>,
 }
 
 /// A client of one node.

@@ -36,8 +36,11 @@ impl<O: Operation, C: Client<O>> Client<O> for Prepared<C> {
 
 impl<W: Workload<Settings = QueueSettings>, C: Client<W::Op>> WorkloadClient<W> for Prepared<C> {
     async fn prepare(&mut self, settings: &QueueSettings) -> Result<Lacks, String> {
-        let client = self.clients.clone().open(self.node.clone()).await?;
+        // A queue's first leader is the node that declares it, so the nodes take turns. The first one, which leads autoheal, comes last.
+        let mut nodes = self.clients.nodes.iter().rev().cycle();
         for queue in (0..i64::from(settings.keys)).map(Key::Int) {
+            let node = nodes.next().unwrap_or(&self.node).clone();
+            let client = self.clients.clone().open(node).await?;
             client
                 .create_queue(&client.queue(&queue), self.clients.kind)
                 .await

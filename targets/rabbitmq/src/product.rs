@@ -86,10 +86,10 @@ impl kit::Product for Product {
         }
         let mut caveats = caveats::all(&options, nodes.len() > 1);
         caveats.extend(caveats::of_settings(settings));
-        let rabbitmq = Rabbitmq::of(release, nodes, &options);
+        let rabbitmq = Rabbitmq::of(release, nodes.clone(), &options);
         let access = Arc::clone(&rabbitmq.access);
         let declared = Arc::default();
-        let service = serving(rabbitmq, access, &options, "schism", declared);
+        let service = serving(rabbitmq, access, &options, "schism", declared, &nodes);
         Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 
@@ -123,7 +123,7 @@ impl kit::Product for Product {
         };
         let caveats = caveats::all(&options, servers.at.len() > 1);
         let others = Attached::new(servers.at, others);
-        let service = serving(others, access, &options, &servers.space, declared);
+        let service = serving(others, access, &options, &servers.space, declared, &[]);
         Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 
@@ -153,12 +153,14 @@ fn serving(
     options: &Options,
     space: &str,
     declared: Arc<Declared>,
+    nodes: &[Node],
 ) -> Service {
     let clients = Clients {
         access,
         kind: options.queues.kind(),
         space: space.into(),
         declared,
+        nodes: nodes.into(),
     };
     let (readers, consumers) = (clients.clone(), clients.clone());
     let consume = move |node| Prepared::open(consumers.clone(), node, kit::Holding::new);
