@@ -15,7 +15,7 @@ mod row;
 mod trial;
 
 use std::{
-    env, fs,
+    env,
     path::PathBuf,
     process::{Command, ExitCode},
 };
@@ -88,20 +88,13 @@ fn main() -> ExitCode {
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
-/// Fails unless each system in the table of hunts has one of these names.
+/// Fails unless each system that is hunted has one of these names.
 fn are_all_hunted_among(names: &[String]) -> Result<(), Failed> {
-    let page = fs::read_to_string(format!("{}/docs/findings/README.md", project()))?;
-    let (_, table) = page
-        .split_once("\n| release |")
-        .ok_or("the table of hunts is gone")?;
-    let lines = table
-        .lines()
-        .skip(2)
-        .map_while(|line| line.strip_prefix("| ")?.split(' ').next());
-    let mut missing =
-        Vec::from_iter(lines.map(|system| system.to_lowercase().replace("postgresql", "postgres")));
-    assert!(!missing.is_empty(), "the table of hunts is empty");
-    missing.retain(|system| !names.contains(system));
+    let hunted = "etcd kafka mariadb mongodb mysql nats postgres rabbitmq redis valkey zookeeper";
+    let missing = hunted
+        .split(' ')
+        .filter(|system| names.iter().all(|it| it != system));
+    let missing = Vec::from_iter(missing);
     match missing.is_empty() {
         true => Ok(()),
         false => Err(format!("targets/*/oracles has no `removals` for {missing:?}").into()),

@@ -125,8 +125,9 @@ impl<W: Workload, S: System<W::Op>> Victim<W, S> {
         let count = self.system.stored();
         let answer = self.system.answer(call, &mut arrival);
         if is_struck && way == Way::Twice && !self.has_doubled && self.system.stored() > count {
-            self.has_doubled = true;
+            let count = self.system.stored();
             self.system.answer(call, &mut arrival);
+            self.has_doubled = self.system.stored() > count;
         }
         answer
     }
@@ -145,7 +146,9 @@ fn run<W: Workload>(
         lacks: Lacks::these(["subscribe"]),
         settle: RECOVERY,
     };
-    let load = W::load(&W::Settings::default(), &conditions).expect("calls");
+    // The owners of locks must not sleep through the sabotage. No other workload has this setting.
+    let settings = serde_yaml::from_str("pause: 0").unwrap_or_default();
+    let load = W::load(&settings, &conditions).expect("calls");
     let (calls, last) = match W::HOLDS {
         Some(holds) => {
             let plan = Everywhere::new(NODES.len(), RECOVERY, W::is_read, holds)
@@ -395,7 +398,7 @@ fn logs_are_read_to_their_end_without_offsets_of_sends_and_if_the_first_node_ref
                 system.remove(0..lost);
             }
             if arrival.worker == 0 && crate::Logs::is_read(call) {
-                return Outcome::Fail(Reason::new("standby"));
+                return Outcome::Fail(Reason::new("unavailable"));
             }
             let mut answer = system.answer(call, &mut arrival);
             if let Outcome::Ok(LogReturn::Did { steps, .. }) = &mut answer {

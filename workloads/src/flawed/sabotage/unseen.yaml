@@ -35,11 +35,6 @@
 - workloads: [monotonic]
   ways: [applied twice]
   why: The second insert makes a new row, whose value and timestamp are in order.
-- workloads: [revisions]
-  ways: [applied twice]
-  when: in mid-run
-  except: [gapless]
-  why: Other clients may use up revisions, so a second put shows only if its key is looked at before it is deleted.
 - workloads: [write-skew]
   ways: [all gone, oldest gone, newest gone, one gone, earlier state, applied twice, writes dropped, one silent, one dead]
   why: The workload has no reads, and never returns to a group. `predicates` finds write skew and lost rows.
