@@ -250,8 +250,10 @@ impl Layers {
             })?;
             self.set_by_flag(path.trim(), typed(path.trim(), value))?;
         }
-        // These flags are settings of the workload. They come last, because `--set` may choose another workload.
-        let WorkloadName(workload) = self.config()?.workload;
+        // These flags are settings of the workload. They come last, because `--set` or the target may choose another workload.
+        let mut suited = self.clone();
+        suited.suit_target();
+        let WorkloadName(workload) = suited.config()?.workload;
         for (flag, path, value) in [
             ("--keys", "workloads", args.keys.map(Value::from)),
             ("--values", "workloads", text(&args.values)),

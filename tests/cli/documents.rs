@@ -1,4 +1,4 @@
-//! Tests that the documentation has no broken links, that the command of each real bug is accepted, and that the README's table of
+//! Tests that the documentation has no broken links, that its runs of targets and real bugs are accepted, and that the README's table of
 //! systems agrees with the output of `schism list targets`.
 
 use std::{
@@ -103,6 +103,39 @@ fn each_real_bug_has_a_command_that_schism_accepts() {
             shell.schism(&run).code(0);
         }
     }
+}
+
+#[test]
+fn each_documented_run_of_a_target_has_a_valid_configuration() {
+    let shell = Shell::new();
+    std::os::unix::fs::symlink(root().join("examples"), shell.path().join("examples")).unwrap();
+    let listed = shell.schism(&["list", "targets", "--json"]).code(0);
+    let mut targets: Vec<Value> = serde_json::from_str(&listed.out).expect("JSON");
+    targets.retain(|it| it["built"] == true);
+    let text = String::from_iter(pages().iter().map(|it| fs::read_to_string(it).unwrap()));
+    let text = text.replace("\\\n", " ").replace("$ sudo ", "$ ");
+    let mut tried = 0;
+    for line in text
+        .lines()
+        .filter_map(|it| it.strip_prefix("$ schism run "))
+    {
+        let words = shlex::split(line).expect(line);
+        if words
+            .first()
+            .is_some_and(|first| targets.iter().any(|it| it["target"] == **first))
+        {
+            let words = words
+                .iter()
+                .map(String::as_str)
+                .filter(|it| *it != "--dry-run");
+            let ended = shell.schism(&Vec::from_iter(
+                ["run", "--dry-run"].into_iter().chain(words),
+            ));
+            assert_eq!(ended.code, Some(0), "{line}: {ended:?}");
+            tried += 1;
+        }
+    }
+    assert!(tried > 40, "{tried}");
 }
 
 /// Returns the row of a target in the table of systems.
