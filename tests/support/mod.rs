@@ -151,8 +151,10 @@ impl Ended {
     #[track_caller]
     pub fn says(self, what: &str) -> Self {
         let said = format!("{}{}", self.out, self.err);
+        // Where a sentence is wrapped depends on the values in it.
+        let unwrapped = Vec::from_iter(said.lines().map(str::trim)).join(" ");
         assert!(
-            said.contains(what),
+            said.contains(what) || unwrapped.contains(what),
             "{what:?} is not in\nstdout:\n{}\nstderr:\n{}",
             self.out,
             self.err
