@@ -118,7 +118,7 @@ fn a_member_that_has_forgotten_its_cluster_has_not_recovered() {
 /// Tests a run on a node where another Redis server already uses the port.
 #[test]
 #[ignore = "needs root, sshd, nft and Redis"]
-fn a_port_conflict_shows_the_servers_error_and_leaves_nothing_on_the_node() {
+fn a_port_conflict_names_the_other_server_and_leaves_nothing_on_the_node() {
     const LAB: &str = "test-port-conflict";
     let _alone = root::alone(&["redis-server", "redis-cli"]);
     let shell = Shell::new();
@@ -135,7 +135,7 @@ fn a_port_conflict_shows_the_servers_error_and_leaves_nothing_on_the_node() {
     shell
         .judged(&["run", "redis", "--lab", LAB, "--faults", "none"])
         .code(4)
-        .says("Address already in use");
+        .says("(redis-server), which schism did not start");
     node("ls /var/lib/schism-redis").says("No such file or directory");
     node("redis-cli ping").says("PONG");
     shell.judged(&["lab", "down", "--name", LAB]).code(0);
