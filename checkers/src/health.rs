@@ -32,6 +32,11 @@ pub const CODES: [&str; 6] = [
     SUSPICIOUS_LOG,
 ];
 
+/// Returns whether the title of a finding names a node, in whatever words. A [`Finding`] has no field for its node.
+pub fn names(title: &str, node: &str) -> bool {
+    title.split([' ', ',']).any(|word| word == node)
+}
+
 /// An error class that is a finding by itself. The class is also the code of the finding.
 struct Reserved {
     class: &'static str,

@@ -67,6 +67,9 @@ pub(crate) fn begin(
     let seed = choose(config.run.seed)?;
     let mut suite = Suite::new(&cases, seed, shard, options, (Utc::now(), random()?))?;
     if said.dry_run {
+        cases
+            .iter()
+            .try_for_each(|case| crate::execute::refuse::foreseen(&case.config))?;
         terminal.print(&match args.json {
             true => format!(
                 "{}\n",

@@ -2,19 +2,21 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    path::Path,
+    sync::Arc,
     time::Duration,
 };
 
-use control::{Cluster, Excuse, System};
+use control::{Cluster, Command, Error, Excuse, Node, Output, Remote, System};
 use nemesis::{Arrangement, Capabilities, Faults, Kind, Refusal, TimeRange, preflight};
 use subject::exit::Failure;
 
 use super::provision::{Provisioned, provision};
 use crate::{
-    config::{Config, Schedule},
+    config::{Config, LabChoice, NodeSource, Schedule},
     output::ui::Ui,
     process::current_exe::ourselves,
-    registry::RegisteredTarget,
+    registry::{self, RegisteredTarget},
 };
 
 /// Refuses a target whose excuses or caveats name a kind of fault that does not exist. They would silently never apply.
@@ -62,6 +64,71 @@ pub(crate) fn possible(
     Ok(looked)
 }
 
+/// Refuses what a run would refuse whatever its nodes answer. Nothing is created, and nothing is sent.
+pub(crate) fn foreseen(config: &Config) -> Result<(), Failure> {
+    let entry = registry::find(&config.target.adapter).filter(|it| it.needs_cluster());
+    let (Some(entry), NodeSource::Machines, Some(LabChoice::Nodes(count))) =
+        (entry, config.source, &config.cluster.lab)
+    else {
+        return Ok(());
+    };
+    let nodes = registry::placeholders((*count).into());
+    if let Some(service) = entry.service(&config.target.options, nodes.clone()) {
+        unserved(config, &service?)?;
+    }
+    let system = super::provision::system(entry, config, &nodes)?;
+    let remotes = nodes
+        .into_iter()
+        .map(|node| Arc::new(Unasked(node)) as Arc<dyn Remote>);
+    let cluster = Cluster::new(remotes.collect(), vec!["127.0.0.254".to_owned()]);
+    let mut faults = config.faults.clone();
+    faults.0.retain(|track| !track.optional);
+    let mut refusals = preflight(&faults, &cluster, &*system, &ourselves()?)
+        .err()
+        .unwrap_or_default();
+    refusals.retain(|it| !it.why.contains(UNASKED));
+    match refusals.is_empty() {
+        true => Ok(()),
+        false => Err(unsupported(&*system, &refusals)),
+    }
+}
+
+/// A node that does not exist yet. Each of its answers is an error with the reason [`UNASKED`].
+struct Unasked(Node);
+
+const UNASKED: &str = "a dry run asks no node";
+
+impl Remote for Unasked {
+    fn node(&self) -> &Node {
+        &self.0
+    }
+
+    fn exec(&self, _: &Command) -> Result<Output, Error> {
+        let (node, address, reason) = (self.0.name.clone(), String::new(), UNASKED.to_owned());
+        Err(Error::Unreachable {
+            node,
+            address,
+            reason,
+        })
+    }
+
+    fn upload(&self, _: &[u8], to: &str, _: u32) -> Result<(), Error> {
+        self.exec(&Command::new([to])).map(drop)
+    }
+
+    fn download(&self, from: &str, _: &Path, _: u64) -> Result<u64, Error> {
+        self.exec(&Command::new([from])).map(|_| 0)
+    }
+}
+
+fn unsupported(system: &dyn System, refusals: &[Refusal]) -> Failure {
+    let list: String = refusals.iter().map(|r| format!("\n  {r}")).collect();
+    let name = system.name();
+    Failure::usage(format!(
+        "{name} does not support these faults; nothing was deployed:{list}"
+    ))
+}
+
 /// Refuses a workload that the target does not serve.
 pub(super) fn unserved(config: &Config, service: &kit::Service) -> Result<(), Failure> {
     let name = config.workload.0;
@@ -93,14 +160,8 @@ pub(super) fn impossible(
             system.name()
         )));
     }
-    let prepared =
-        preflight(&config.faults, cluster, system, &ourselves()?).map_err(|refusals| {
-            let list: String = refusals.iter().map(|r| format!("\n  {r}")).collect();
-            Failure::usage(format!(
-                "{} does not support these faults; nothing was deployed:{list}",
-                system.name()
-            ))
-        })?;
+    let prepared = preflight(&config.faults, cluster, system, &ourselves()?)
+        .map_err(|refusals| unsupported(system, &refusals))?;
     if let Some(words) = left_out(&prepared.left_out, &config.target.adapter) {
         ui.note(&words);
     }

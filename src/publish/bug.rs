@@ -2,7 +2,6 @@
 
 use std::{collections::BTreeMap, path::PathBuf};
 
-use checkers::health::{CRASHED, NO_RECOVERY, NO_RESTART};
 use history::{Nanos, fault::FaultStep};
 use nemesis::{Filesystem, Kind, story::Told};
 use reports::{
@@ -23,7 +22,7 @@ use super::{fault_words, rate::Rate, rejudge};
 use crate::{
     config::{Config, Layers, NodeSource, Schedule},
     output::terminal::Terminal,
-    recorded::{recipe, remains, server_settings},
+    recorded::{recipe, remains, server_settings, signature},
     registry,
 };
 
@@ -214,24 +213,12 @@ fn errors(dir: &RunDir, report: &Report) -> BTreeMap<usize, Said> {
     let entries: Vec<Entry> = lines(&dir.path().join(HEALTH)).unwrap_or_default();
     let each = report.findings.iter().filter_map(|view| {
         let found = &view.finding;
-        let is_about = |node: &str| found.title.split(' ').next() == Some(node);
-        let said = entries
-            .iter()
-            .rev()
-            .find_map(|entry| match (found.code.as_str(), entry) {
-                (CRASHED | NO_RESTART, Entry::Exit(it))
-                    if is_about(&it.exit.node)
-                        && (found.code == NO_RESTART || it.exit.seen <= found.until) =>
-                {
-                    Some(Said::Last(it.said.cause()?.to_owned()))
-                }
-                (NO_RECOVERY, Entry::Recovery(it)) => {
-                    let unwell = it.unwell.as_ref().filter(|it| is_about(&it.node))?;
-                    Some(Said::Answer(unwell.answer.clone()))
-                }
-                _ => None,
-            });
-        Some((view.number, said?))
+        let said = match signature::basis(&found.code, &found.title, found.until, &entries)? {
+            Entry::Exit(it) => Said::Last(it.said.cause()?.to_owned()),
+            Entry::Recovery(it) => Said::Answer(it.unwell.as_ref()?.answer.clone()),
+            _ => return None,
+        };
+        Some((view.number, said))
     });
     each.collect()
 }

@@ -42,7 +42,7 @@ pub(crate) fn collect(
     for node in failures.flat_map(|it| &it.nodes) {
         nodes.extend(Some(node).filter(|node| !nodes.contains(node)));
     }
-    nodes.sort_by_key(|node| finding.title.split(' ').next() != Some(node));
+    nodes.sort_by_key(|node| !checkers::health::names(&finding.title, node));
     for node in nodes.into_iter().take(NODES) {
         for (archive, number) in disks.remains(node, MOST)?.iter().zip(1..) {
             let to = dir.file(&name(node, number));

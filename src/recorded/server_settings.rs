@@ -9,10 +9,11 @@ use runner::store::RunDir;
 
 pub(crate) const FILE: &str = "server-settings.txt";
 
-/// Prints the command line of the process in the pid file `$1`, and then the files that follow, without comments. A list of jars says
-/// nothing that the version does not.
+/// Prints the command line of the process in the pid file `$1`, its compiler if schism has built it, and then the files that follow,
+/// without comments. A list of jars says nothing that the version does not.
 const SHOW: &str = r#"
 read -r pid rest <"$1" && tr '\0' '\n' <"/proc/$pid/cmdline" | sed 's/^[^ ]*\.jar:.*/…/' | tr '\n' ' ' | sed 's/ *$//' && echo
+program=$(readlink "/proc/$pid/exe") && sed 's/^/# built from its source with /' "${program%/bin/*}/compiler" 2>/dev/null
 shift
 for file; do
   grep -qsv '^[[:space:]]*\(#\|$\)' "$file" || continue

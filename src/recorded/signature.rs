@@ -2,7 +2,11 @@
 
 use std::{path::Path, sync::LazyLock};
 
-use checkers::health::{CRASHED, NO_RECOVERY, NO_RESTART};
+use checkers::{
+    caveat::STALENESS,
+    health::{CRASHED, NO_RECOVERY, NO_RESTART, names},
+};
+use history::Nanos;
 use regex::Regex;
 use reports::FindingEntry;
 use subject::health::{Ended, Entry};
@@ -31,26 +35,93 @@ static COMMON: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(pattern).expect("the pattern is valid")
 });
 
-/// Returns the signature of a finding about a node, or of one whose code alone says too little.
+/// What stays the same each time that a bug shows.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Mark {
+    pub(crate) code: String,
+    /// For a failed node, the shape of its last words and the top of its stack trace.
+    pub(crate) signature: String,
+    /// Whether a caveat of the target explains the finding, if that is known.
+    pub(crate) documented: Option<bool>,
+}
+
+impl Mark {
+    pub(crate) fn new(code: &str, signature: &str, documented: Option<bool>) -> Self {
+        Self {
+            code: code.to_owned(),
+            signature: signature.replace(char::is_control, "").trim().to_owned(),
+            documented,
+        }
+    }
+
+    /// Returns the code that stands for all those which one bug can show in turn.
+    pub(crate) fn oracle(&self) -> &str {
+        match self.code.as_str() {
+            // A process that ends for one reason may or may not do so again at its next start.
+            NO_RESTART => CRASHED,
+            // Which of these an old value shows first depends on the calls around it.
+            code if STALENESS.contains(&code) => STALENESS[0],
+            code => code,
+        }
+    }
+
+    pub(crate) fn is_documented(&self) -> bool {
+        self.documented == Some(true)
+    }
+
+    /// Returns true if the other finding shows this one again. Documented behaviour never shows a bug again.
+    pub(crate) fn is_shown_by(&self, other: &Self) -> bool {
+        (self.oracle(), &self.signature) == (other.oracle(), &other.signature)
+            && (self.documented, other.documented) != (Some(false), Some(true))
+    }
+}
+
+/// Returns the entry on which a finding about nodes rests. The finding has this code and title, and ends at `until`.
+pub(crate) fn basis<'a>(
+    code: &str,
+    title: &str,
+    until: Nanos,
+    entries: &'a [Entry],
+) -> Option<&'a Entry> {
+    entries.iter().rev().find(|entry| match (code, entry) {
+        (CRASHED, Entry::Exit(it)) => names(title, &it.exit.node) && it.exit.seen == until,
+        (NO_RESTART, Entry::Exit(it)) => names(title, &it.exit.node),
+        (NO_RECOVERY, Entry::Recovery(it)) => {
+            it.unwell.as_ref().is_some_and(|it| names(title, &it.node))
+        }
+        (NO_RECOVERY, Entry::Writes(it)) => it.until == until,
+        (NO_RECOVERY, Entry::Standstill(it)) => it.writes.until == until,
+        (NO_RECOVERY, Entry::Digests(it)) => it.at == until,
+        _ => false,
+    })
+}
+
+/// Returns the signature of a finding about a node, or of one whose code alone says too little. The words in this function are part of
+/// the ids in users' baselines, and must stay as they are.
 pub(crate) fn of_finding(run: &Path, found: &FindingEntry, entries: &[Entry]) -> Option<String> {
     // A wrong notice of progress has the same codes as a message that was skipped or repeated.
     if found.code.contains("poll") && found.title.contains("progress") {
         return Some("progress".to_owned());
     }
-    let is_about = |node: &str| found.title.split(' ').next() == Some(node);
-    let mut entries = entries.iter().rev();
-    entries.find_map(|entry| match (found.code.as_str(), entry) {
-        (CRASHED, Entry::Exit(it)) if is_about(&it.exit.node) && it.exit.seen == found.until => {
-            of_exit(run, it)
-        }
-        (NO_RESTART, Entry::Exit(it)) if is_about(&it.exit.node) => of_exit(run, it),
-        (NO_RECOVERY, Entry::Recovery(it)) => {
-            // A system that passed its health check takes no writes, or has a replica that stays behind. The title says which.
-            let unwell = it.unwell.as_ref().filter(|it| is_about(&it.node));
-            Some(shape(unwell.map_or(&found.title, |it| &it.answer)))
-        }
-        _ => None,
-    })
+    Some(shape(
+        &match basis(&found.code, &found.title, found.until, entries)? {
+            Entry::Exit(it) => return of_exit(run, it),
+            Entry::Recovery(it) => it.unwell.as_ref()?.answer.clone(),
+            Entry::Writes(it) => match &it.nodes[..] {
+                [one] => format!("{} takes no writes after the faults", one.seen.node),
+                _ => "the cluster takes no writes after the faults".to_owned(),
+            },
+            Entry::Standstill(it) if it.absent.is_empty() => {
+                "the cluster takes no writes".to_owned()
+            }
+            Entry::Standstill(_) => "majority takes no writes".to_owned(),
+            Entry::Digests(it) => {
+                let behind = it.digests.iter().find(|it| names(&found.title, &it.node))?;
+                format!("{} does not catch up after the faults", behind.node)
+            }
+            _ => return None,
+        },
+    ))
 }
 
 /// Returns the signature of an exit in the run with this folder, unless the process has said nothing.
@@ -100,6 +171,31 @@ mod tests {
         assert_eq!(one, "Bad file at offset");
         assert_eq!(one, again);
         assert_ne!(one, shape("9:S 02 Jan 2027 01:10:00.0 # Missing file /a"));
+    }
+
+    #[test]
+    fn a_reworded_title_keeps_its_signature() {
+        let entries = [
+            r#"{"type":"standstill","absent":["n3"],"writes":{"from":1,"until":5,"taken":false,"is_to_blame":true,"nodes":[]}}"#,
+            r#"{"type":"writes","from":6,"until":9,"taken":false,"is_to_blame":true,"nodes":[]}"#,
+        ];
+        let entries = entries.map(|it| serde_json::from_str(it).unwrap());
+        for (released, until) in [
+            ("a majority takes no writes", 5),
+            ("the cluster takes no writes after the faults", 9),
+        ] {
+            let found = serde_json::json!({
+                "number": 1, "code": NO_RECOVERY, "title": "other words", "property": "", "explanation": "", "witness": [],
+                "from": 0, "until": until, "minimal": true, "confidence": "", "more": 0, "during": [],
+            });
+            let signature = of_finding(
+                Path::new(""),
+                &serde_json::from_value(found).unwrap(),
+                &entries,
+            );
+            assert_eq!(signature, Some(shape(released)));
+        }
+        assert!(names("the server on n1 died", "n1") && !names("n10 crashed", "n1"));
     }
 
     #[test]

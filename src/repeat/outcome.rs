@@ -25,8 +25,10 @@ use subject::{
 };
 use workloads::{Watches, Workload as _};
 
-use super::wanted::Mark;
-use crate::{campaign::Ended, recorded::signature};
+use crate::{
+    campaign::Ended,
+    recorded::{signature, signature::Mark},
+};
 
 /// How a run ended.
 pub(crate) struct Outcome {

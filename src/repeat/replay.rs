@@ -29,7 +29,7 @@ use subject::{
 use super::{
     launch,
     outcome::{Outcome, symptoms},
-    wanted::{Mark, Wanted},
+    wanted::Wanted,
 };
 use crate::{
     args::RunArgs,
@@ -38,7 +38,10 @@ use crate::{
     output::terminal::Terminal,
     process::signals::Signals,
     publish::rejudge,
-    recorded::recipe::{self, awaited_until},
+    recorded::{
+        recipe::{self, awaited_until},
+        signature::Mark,
+    },
 };
 
 /// The origin that is recorded for each configuration value that `schism shrink` sets.

@@ -2,54 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use checkers::{
-    caveat::STALENESS,
-    health::{CRASHED, NO_RESTART},
-};
 use reports::{
     FindingEntry,
     escape::{VALUE, inert},
 };
 
+use crate::recorded::signature::Mark;
+
 /// The beginning of the comment with which a configuration file names a bug.
 const COMMENT: &str = "# schism repro looks for ";
-
-/// What stays the same each time that a bug shows.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Mark {
-    code: String,
-    /// For a failed node, the shape of its last words and the top of its stack trace.
-    pub(crate) signature: String,
-    /// Whether a caveat of the target explains the finding, if that is known.
-    pub(super) documented: Option<bool>,
-}
-
-impl Mark {
-    pub(super) fn new(code: &str, signature: &str, documented: Option<bool>) -> Self {
-        Self {
-            code: code.to_owned(),
-            signature: signature.replace(char::is_control, "").trim().to_owned(),
-            documented,
-        }
-    }
-
-    /// Returns the code that stands for all those which one bug can show in turn.
-    pub(super) fn oracle(&self) -> &str {
-        match self.code.as_str() {
-            // A process that ends for one reason may or may not do so again at its next start.
-            NO_RESTART => CRASHED,
-            // Which of these an old value shows first depends on the calls around it.
-            code if STALENESS.contains(&code) => STALENESS[0],
-            code => code,
-        }
-    }
-
-    /// Returns true if the other finding shows this one again. Documented behaviour never shows a bug again.
-    fn is_shown_by(&self, other: &Self) -> bool {
-        (self.oracle(), &self.signature) == (other.oracle(), &other.signature)
-            && (self.documented, other.documented) != (Some(false), Some(true))
-    }
-}
 
 /// The violations to look for.
 #[derive(Debug, Clone, Default)]
@@ -131,6 +92,7 @@ impl Wanted {
 
 #[cfg(test)]
 mod tests {
+    use checkers::health::{CRASHED, NO_RESTART};
     use serde_json::json;
 
     use super::*;

@@ -105,37 +105,67 @@ fn each_real_bug_has_a_command_that_schism_accepts() {
     }
 }
 
-#[test]
-fn each_documented_run_of_a_target_has_a_valid_configuration() {
-    let shell = Shell::new();
-    std::os::unix::fs::symlink(root().join("examples"), shell.path().join("examples")).unwrap();
-    let listed = shell.schism(&["list", "targets", "--json"]).code(0);
-    let mut targets: Vec<Value> = serde_json::from_str(&listed.out).expect("JSON");
-    targets.retain(|it| it["built"] == true);
-    let text = String::from_iter(pages().iter().map(|it| fs::read_to_string(it).unwrap()));
+/// Returns the words after `schism` in each command of a page, up to the first that is meant for the shell.
+fn commands(page: &Path) -> Vec<Vec<String>> {
+    let text = fs::read_to_string(page).expect("a page");
     let text = text.replace("\\\n", " ").replace("$ sudo ", "$ ");
-    let mut tried = 0;
-    for line in text
+    let lines = text
         .lines()
-        .filter_map(|it| it.strip_prefix("$ schism run "))
-    {
-        let words = shlex::split(line).expect(line);
-        if words
-            .first()
-            .is_some_and(|first| targets.iter().any(|it| it["target"] == **first))
+        .filter_map(|it| it.trim().strip_prefix("$ schism "));
+    let words = |line| shlex::split(line).expect(line).into_iter();
+    let is_ours = |word: &String| !word.starts_with(['|', '>', '&', ';']);
+    lines
+        .map(|line| words(line).take_while(is_ours).collect())
+        .collect()
+}
+
+#[test]
+fn no_documented_command_is_refused() {
+    let shell = Shell::new();
+    for folder in ["examples", "docs"] {
+        std::os::unix::fs::symlink(root().join(folder), shell.path().join(folder)).unwrap();
+    }
+    let listed = shell.schism(&["list", "targets", "--json"]).code(0);
+    let targets: Vec<Value> = serde_json::from_str(&listed.out).expect("JSON");
+    let (mut tried, mut refused) = (0, Vec::new());
+    for command in pages().iter().flat_map(|page| commands(page)) {
+        let mut words = Vec::from_iter(command.iter().map(String::as_str));
+        // The parser stops at the first word that it does not know, and comes to this one last.
+        let mut ended = shell.schism(&[&words[..], &["--help"]].concat());
+        let is_ours = |what: &str| {
+            targets.iter().any(|it| it["target"] == what) || shell.path().join(what).exists()
+        };
+        if ended.code == Some(0) && matches!(words[..], ["run" | "hunt", what, ..] if is_ours(what))
         {
-            let words = words
-                .iter()
-                .map(String::as_str)
-                .filter(|it| *it != "--dry-run");
-            let ended = shell.schism(&Vec::from_iter(
-                ["run", "--dry-run"].into_iter().chain(words),
-            ));
-            assert_eq!(ended.code, Some(0), "{line}: {ended:?}");
+            words.retain(|it| *it != "--dry-run");
+            ended = shell.schism(&[&["run", "--dry-run"], &words[1..]].concat());
             tried += 1;
         }
+        if ended.code != Some(0) && !ended.err.contains("this build does not include") {
+            refused.push((command.join(" "), ended.err.clone()));
+        }
     }
-    assert!(tried > 40, "{tried}");
+    assert!(tried > 100 && refused.is_empty(), "{tried}: {refused:#?}");
+    shell
+        .schism(&["shrink", "latest", "--trys", "3", "--help"])
+        .code(2);
+}
+
+#[cfg(feature = "etcd")]
+#[test]
+fn a_dry_run_refuses_what_no_lab_could_do() {
+    let run = |more: &[&str]| {
+        Shell::new().schism(&[&["run", "etcd", "--dry-run", "--lab"], more].concat())
+    };
+    run(&["1", "--faults", "partition"]).code(2);
+    run(&["3", "--faults", "kill@n4"]).code(2);
+    run(&["3", "--faults", "upgrade"]).code(2);
+    for kind in nemesis::Kind::ALL
+        .iter()
+        .filter(|it| **it != nemesis::Kind::Upgrade)
+    {
+        run(&["3", "--faults", kind.word()]).code(0);
+    }
 }
 
 /// Returns the row of a target in the table of systems.

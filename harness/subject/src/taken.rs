@@ -1,6 +1,9 @@
 //! Adds to a finding what the power failure before it took. That often names the cause.
 
-use checkers::{Check, Finding, Verdict, health::CODES};
+use checkers::{
+    Check, Finding, Verdict,
+    health::{CODES, names},
+};
 use history::fault::FaultEvent;
 use nemesis::Kind;
 
@@ -29,10 +32,9 @@ fn sentence(finding: &Finding, failures: &[FaultEvent]) -> Option<String> {
     let lasts = CODES.contains(&finding.code.as_str()) || finding.code.contains("lost");
     let is_before =
         |it: &&FaultEvent| it.time <= finding.until && (lasts || it.until >= finding.from);
-    let named = finding.title.split(' ').next()?;
     let each = failures.iter().filter(is_before);
     let each = each.flat_map(|it| it.told().map(move |(node, _)| (it, node)));
-    let (failure, node) = each.max_by_key(|(it, node)| (*node == named, it.time))?;
+    let (failure, node) = each.max_by_key(|(it, node)| (names(&finding.title, node), it.time))?;
     let lines = failure.told().filter(|(teller, _)| *teller == node);
     let lines = Vec::from_iter(lines.map(|(_, line)| format!("“{line}”")));
     let more = match lines.len().saturating_sub(QUOTED) {

@@ -41,10 +41,10 @@ pub(crate) struct Restart {
 impl Restart {
     /// Returns the restart of the node that a finding names, or else the last one of any node.
     pub(crate) fn of(report: &Report, view: &FindingView) -> Option<Self> {
-        let named = view.finding.title.split(' ').next();
+        let is_named = |node| checkers::health::names(&view.finding.title, node);
         let nodes = report.logs.as_ref()?.nodes.iter();
-        let each = nodes
-            .filter_map(|node| Some((named == Some(&node.node), node.restarts.get(&view.number)?)));
+        let each =
+            nodes.filter_map(|node| Some((is_named(&node.node), node.restarts.get(&view.number)?)));
         let (_, restart) = each.max_by_key(|(is_named, it)| (*is_named, it.began))?;
         Some(restart.clone())
     }

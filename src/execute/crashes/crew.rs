@@ -113,7 +113,7 @@ fn find_early_stage(
                 origin.early = Some(stage);
                 return Ok((stage == Stage::Unformed).then_some("a new cluster needs further steps, so after a crash in its first start, the servers only have to start"));
             }
-            End::Failed(sign) if sign.code != NO_RECOVERY && !sign.is_documented => {
+            End::Failed(mark) if mark.code != NO_RECOVERY && !mark.is_documented() => {
                 Some(&tried.title)
             }
             _ => tried.violent_end.as_ref(),

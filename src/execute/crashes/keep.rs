@@ -97,7 +97,7 @@ pub(super) fn offer(
     if !board.lock().wants(&tried) {
         return Ok(());
     }
-    let End::Failed(sign) = &tried.end else {
+    let End::Failed(mark) = &tried.end else {
         logs::collect(&bench.cluster, &**bench.service.system(), &tried.dir);
         board.lock().keep(tried);
         return Ok(());
@@ -108,7 +108,7 @@ pub(super) fn offer(
         &format!("✗ {}, after {after}", tried.title),
         500,
     ));
-    if plan.config.run.fail_fast && !sign.is_documented {
+    if plan.config.run.fail_fast && !mark.is_documented() {
         board.close();
         plan.stop.stop();
     }
@@ -196,7 +196,7 @@ pub(super) fn conclude(
 ) -> Result<Concluded, Failure> {
     let mut shared = board.lock();
     let (mut tally, mut kept) = (shared.tally.clone(), std::mem::take(&mut shared.bugs));
-    kept.sort_by_key(|bug| matches!(&bug.end, End::Failed(sign) if sign.is_documented));
+    kept.sort_by_key(|bug| matches!(&bug.end, End::Failed(mark) if mark.is_documented()));
     kept.extend(shared.example.take().filter(|_| kept.is_empty()));
     ui.note(&tally.words());
     tally.notes.iter().for_each(|note| ui.note(note));

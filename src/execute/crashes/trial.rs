@@ -10,7 +10,7 @@ use std::{
 };
 
 use agent::crashes::{Filling, Recording};
-use checkers::health::{CRASHED, NO_RECOVERY, NO_RESTART};
+use checkers::health::NO_RECOVERY;
 use control::{Cluster, Node};
 use history::{
     Nanos,
@@ -70,20 +70,12 @@ pub(super) enum End {
     Passed,
     /// A node has failed, as its design allows.
     Excused,
-    Failed(Sign),
+    Failed(signature::Mark),
     /// The servers fail as they did on an earlier state that has failed.
     FailedAgain,
     Undecided(String),
     /// It was not worth the wait now, or the run was stopped.
     PutOff,
-}
-
-/// What tells one bug from another.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Sign {
-    pub(super) is_documented: bool,
-    pub(super) code: String,
-    signature: String,
 }
 
 /// A trial that is over. Its record is removed with it.
@@ -372,11 +364,11 @@ impl Log {
         };
         self.collect_logs();
         let entries: Vec<Entry> = record::lines(&dir.path().join(HEALTH))?;
-        let mut tried = self.into_tried(End::Failed(Sign {
-            is_documented: is_documented(found.number),
-            code: found.code.replace(NO_RESTART, CRASHED),
-            signature: signature::of_finding(dir.path(), found, &entries).unwrap_or_default(),
-        }));
+        let signature = signature::of_finding(dir.path(), found, &entries).unwrap_or_default();
+        let mut mark =
+            signature::Mark::new(&found.code, &signature, Some(is_documented(found.number)));
+        mark.code = mark.oracle().to_owned();
+        let mut tried = self.into_tried(End::Failed(mark));
         tried.title.clone_from(&found.title);
         Ok(tried)
     }
@@ -502,10 +494,10 @@ impl Bench {
             Lived::Early(end) => log.into_tried(end),
             Lived::Served | Lived::Lost => log.judge(plan)?,
         };
-        if let End::Failed(sign) = &mut tried.end
-            && sign.code == NO_RECOVERY
+        if let End::Failed(mark) = &mut tried.end
+            && mark.code == NO_RECOVERY
         {
-            sign.signature += &warning;
+            mark.signature += &warning;
         }
         tried.recovery = recovery.filter(|_| tried.end == End::Passed);
         (tried.crash, tried.took) = (Some(crash), took);

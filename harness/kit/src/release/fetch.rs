@@ -254,6 +254,7 @@ impl Fetcher<'_> {
                 "schism",
             ])
             .args(args)
+            .env("PATH", search_path())
             .current_dir(within)
             .stdin(Stdio::null())
             .stdout(out.reopen().map_err(unable)?)
@@ -318,9 +319,17 @@ fn lists_all(registry: Registry) -> bool {
     !matches!(registry, Registry::Go | Registry::Maven)
 }
 
+/// Returns the folders with the tools. Debian's `sudo` drops the one that Go's own installer uses.
+fn search_path() -> std::ffi::OsString {
+    let mut path = env::var_os("PATH").unwrap_or_else(|| "/usr/bin:/bin".into());
+    if env::var_os("SUDO_USER").is_some() {
+        path.push(":/usr/local/go/bin");
+    }
+    path
+}
+
 fn is_installed(tool: &str) -> bool {
-    env::split_paths(&env::var_os("PATH").unwrap_or_default())
-        .any(|folder| folder.join(tool).is_file())
+    env::split_paths(&search_path()).any(|folder| folder.join(tool).is_file())
 }
 
 fn tool(registry: Registry) -> &'static str {

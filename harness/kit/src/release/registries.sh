@@ -40,11 +40,12 @@ go_versions() {
   said=$(go list -m -versions "$package") || return
   printf '%s\n' "$said" | tr ' ' '\n' | sed -n 's/^v\([0-9]\)/\1/p'
 }
-# `go install` refuses a module that replaces its dependencies, as etcd's does. So the program is built as a dependency.
+# `go install` refuses a module that replaces its dependencies, as etcd's does. So the program is built as a dependency. The
+# line `go` of the main module chooses the defaults of the runtime, such as its timers, so it must be that of the release.
 go_fetch() {
-  go list -m "$package@v$version" || return 3
-  mkdir module && cd module && go mod init release && go get "$package@v$version" &&
-    go build -v -mod=mod -trimpath -o "../bin/$detail" "$package" && cd .. && rm -r module
+  line=$(go list -m -f '{{.GoVersion}}' "$package@v$version") || return 3
+  mkdir module && cd module && go mod init release && go mod edit -go="${line:-1.16}" && go get "$package@v$version" &&
+    go build -v -mod=mod -trimpath -o "../bin/$detail" "$package" && go env GOVERSION >../compiler && cd .. && rm -r module
 }
 
 # Debian's Maven writes codes for the terminal to standard error, which would hide its progress. Java ends sooner with quick compilation.
