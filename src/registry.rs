@@ -9,7 +9,7 @@ use adapter::AdapterFile;
 use control::Node;
 use kit::{
     Attaching, ClientCertificate, Deployment, ErrorClass, Failings, MoreOptions, Product, Release,
-    Servers, Service, Software,
+    Servers, Service, Software, Timers,
 };
 use serde::de::DeserializeOwned;
 use serde_yaml::{Mapping, Value};
@@ -96,6 +96,7 @@ struct ErasedProduct {
     safe: &'static str,
     client_options: &'static [&'static str],
     software: Option<&'static Software>,
+    timers: Option<Timers>,
     error_classes: &'static [ErrorClass],
 }
 
@@ -127,6 +128,7 @@ impl RegisteredTarget {
         if P::SOFTWARE.is_some() {
             default_options.extend(defaults::<Deployment>());
         }
+        default_options.extend(usual_pace(P::TIMERS));
         let mut keys = vec!["adapter"];
         for name in default_options.keys().filter_map(Value::as_str) {
             // Serde's errors about unknown keys need names that are `'static`.
@@ -144,7 +146,7 @@ impl RegisteredTarget {
                 service: |options, nodes| match P::SOFTWARE {
                     Some(software) => P::deployed(
                         read_own::<P>(options)?,
-                        Release::new(software, read(options)?)?,
+                        release_of(software, P::TIMERS, options)?,
                         nodes,
                     ),
                     None => P::service(read_own::<P>(options)?, nodes),
@@ -182,6 +184,7 @@ impl RegisteredTarget {
                 safe: P::SAFE,
                 client_options: P::CLIENT_OPTIONS,
                 software: P::SOFTWARE,
+                timers: P::TIMERS,
                 error_classes: P::ERROR_CLASSES,
             }),
             file: None,
@@ -224,12 +227,14 @@ impl RegisteredTarget {
         let own = file.options().iter();
         let own = own.map(|(name, option)| (name.as_str().into(), option.default.clone()));
         let shared = file.software().map(|_| defaults::<Deployment>());
-        own.chain(shared.into_iter().flatten()).collect()
+        own.chain(shared.into_iter().flatten())
+            .chain(usual_pace(file.timers()))
+            .collect()
     }
 
     /// Returns the name, the default and the description of each option that has a default.
     pub(crate) fn described(&self) -> Vec<(String, Value, &'static str)> {
-        let nodes = [(NODES, "the number of nodes")];
+        let nodes = [(NODES, "the number of nodes"), Timers::OPTION];
         let own = self.product.as_ref().map_or(&[][..], |p| p.descriptions);
         let more = self
             .product
@@ -309,6 +314,19 @@ impl RegisteredTarget {
         }
     }
 
+    /// Returns the timers of the server, if the target has the option `pace`.
+    pub(crate) fn timers(&self) -> Option<Timers> {
+        self.file
+            .map_or_else(|| self.product.as_ref()?.timers, AdapterFile::timers)
+    }
+
+    /// Returns the pace that these options choose, unless it is the normal one.
+    pub(crate) fn pace(&self, options: &Mapping) -> Option<u64> {
+        self.timers()
+            .and(options.get(Timers::OPTION.0)?.as_u64())
+            .filter(|it| *it != 1)
+    }
+
     /// Returns the adapter's file with these options. Returns `None` for other targets, and for a file with a mistake.
     pub(crate) fn adapter_file(&self, options: &Mapping) -> Option<Result<AdapterFile, Failure>> {
         let file = self.file?.with(&self.own(options));
@@ -321,7 +339,7 @@ impl RegisteredTarget {
             return file.map(|file| file.release().cloned()).transpose();
         }
         let software = self.software()?;
-        let release = read(&self.own(options)).and_then(|chosen| Release::new(software, chosen));
+        let release = release_of(software, self.timers(), &self.own(options));
         Some(release.map_err(|why| self.refusal(&why)))
     }
 
@@ -401,6 +419,22 @@ impl RegisteredTarget {
     fn refusal(&self, why: &str) -> Failure {
         Failure::usage(format!("target: {}: {why}", self.name))
     }
+}
+
+fn usual_pace(timers: Option<Timers>) -> Option<(Value, Value)> {
+    timers.map(|_| (Timers::OPTION.0.into(), 1.into()))
+}
+
+fn release_of(
+    software: &'static Software,
+    timers: Option<Timers>,
+    options: &Mapping,
+) -> Result<Release, String> {
+    let pace = options.get(Timers::OPTION.0).map_or(Some(1), Value::as_u64);
+    Release::new(software, read(options)?)?.paced(
+        &timers.unwrap_or_default(),
+        timers.map_or(Some(1), |_| pace),
+    )
 }
 
 fn defaults<T: Default + serde::Serialize>() -> Mapping {

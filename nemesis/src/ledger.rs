@@ -30,6 +30,8 @@ pub struct Ledger {
     path: PathBuf,
     file: Mutex<File>,
     account: Mutex<Account>,
+    /// Whether each entry is synced.
+    pub(crate) syncs: bool,
 }
 
 /// A pending undo.
@@ -205,6 +207,7 @@ impl Ledger {
             path: path.to_owned(),
             file: Mutex::new(file),
             account: Mutex::new(account),
+            syncs: true,
         })
     }
 
@@ -280,7 +283,7 @@ impl Ledger {
         let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         (&*file)
             .write_all(&secrets::in_json(&line))
-            .and_then(|()| file.sync_data())
+            .and_then(|()| if self.syncs { file.sync_data() } else { Ok(()) })
             .map_err(|reason| LedgerError::Io {
                 path: self.path.clone(),
                 reason,

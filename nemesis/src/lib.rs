@@ -37,6 +37,7 @@ mod search;
 mod sight;
 mod spec;
 pub mod story;
+mod switch;
 mod unfit;
 mod upload;
 
@@ -74,4 +75,5 @@ pub use schedule::{Arrangement, BadSchedule, Line, Quiet, Schedule, ScheduleSpec
 pub use search::{Coverage, Covered, Ending, Episode, Search, Stage, Tries};
 pub use sight::Sight;
 pub use spec::{BadSpec, Faults, TrackSpec};
+pub use switch::Switch;
 pub use upload::Uploads;

@@ -28,6 +28,21 @@ pub struct Capabilities {
     pub uploads: Arc<Uploads>,
 }
 
+impl Capabilities {
+    /// Makes sure that every node has the [helper](Self::helper), which is the program `exe`.
+    pub fn place_helper(
+        &mut self,
+        cluster: &Cluster,
+        system: &dyn System,
+        exe: &Path,
+    ) -> Result<(), String> {
+        let mut refused = Case::examine(Kind::Kill, cluster, system, self, exe, &|case| {
+            case.helper()
+        });
+        refused.pop().map_or(Ok(()), |it| Err(it.why))
+    }
+}
+
 /// The reason for starting the processes of a node with libfaketime.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Faketime {

@@ -66,6 +66,8 @@ pub struct Facts {
     pub filesystems: Option<String>,
     /// Whether the servers were started on directories that were built from a recording.
     pub is_state: bool,
+    /// Whether the steps of the story follow each other at once.
+    pub has_episodes: bool,
     /// If the run was a story, its steps: the time of each, the order in words, and the fault that it has injected.
     pub story: Vec<(Nanos, String, Option<FaultId>)>,
 }
@@ -306,7 +308,20 @@ fn steps(report: &Report, facts: &Facts, view: &FindingView) -> String {
             "Keep the clients quiet. {} After each of the next steps, wait until the nodes that run have settled, and read all data on each.",
             text(&facts.load)
         );
-        for (at, order, id) in facts.story.iter().filter(|(at, ..)| *at <= until) {
+        let mut story = &facts.story[..facts.story.partition_point(|(at, ..)| *at <= until)];
+        if facts.has_episodes {
+            steps[1] = format!(
+                "Have many clients ready. {} Take the next steps without a pause. T is the time of a failover, and a piece is a packet with data.",
+                text(&facts.load)
+            );
+            let earlier = story.len().saturating_sub(4 * MAX_STEPS);
+            steps.extend(
+                (earlier > 0)
+                    .then(|| format!("Take the first {earlier} steps of the schedule below.")),
+            );
+            story = &story[earlier..];
+        }
+        for (at, order, id) in story {
             let fault = faults.iter().find(|fault| Some(fault.span.id) == *id);
             let commands = fault
                 .map(|fault| commands(facts, fault))

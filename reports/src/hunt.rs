@@ -66,6 +66,9 @@ pub struct Hunt {
     pub leads: Vec<Lead>,
     /// The tries on real filesystems of the bugs that need a power failure, by their ids.
     pub filesystems: BTreeMap<String, Trials>,
+    /// For the bugs that were found with shorter timers, the words that follow their rates, by their ids.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub paces: BTreeMap<String, String>,
     /// Whether all runs used the same servers, with the data that earlier runs left.
     pub reuses_nodes: bool,
 }
@@ -215,7 +218,7 @@ impl Hunt {
             (hits, tries @ 1..) if self.reuses_nodes => {
                 format!("seen again in {hits} of {tries} tries on the same servers and data")
             }
-            _ => bug.rate(),
+            _ => bug.rate() + self.paces.get(bug.id.as_str()).map_or("", String::as_str),
         }
     }
 

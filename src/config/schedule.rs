@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
 use nemesis::{
     Arrangement, Faults, Filesystem, Kind, Line, ScheduleSpec, Search, Time,
-    story::{KINDS, Story, Walk},
+    story::{EPISODE_KINDS, KINDS, Story, Walk},
 };
 use serde::{
     Deserialize, Deserializer,
@@ -113,6 +113,11 @@ impl Schedule {
         }
     }
 
+    /// Returns whether it is a story in episodes.
+    pub(crate) fn has_episodes(&self) -> bool {
+        matches!(self, Self::Story(story) if story.has_episodes())
+    }
+
     /// Returns whether the faults go on after a crash, whatever else is asked for.
     pub(crate) fn goes_on(&self) -> bool {
         self.search().is_some_and(|search| search.goes_on)
@@ -134,6 +139,23 @@ impl Schedule {
 }
 
 impl Config {
+    /// Returns whether the nodes are those of a lab that ends with the run.
+    pub(crate) fn has_own_lab(&self) -> bool {
+        matches!(self.cluster.lab, Some(LabChoice::Nodes(_)))
+            && self.cluster.supervised.is_none()
+            && self.cluster.nodes.is_empty()
+    }
+
+    /// Returns whether residents run the commands of the nodes.
+    pub(crate) fn has_residents(&self) -> bool {
+        cfg!(feature = "agent") && self.has_own_lab() && self.schedule.has_episodes()
+    }
+
+    /// Returns the pace of the servers, unless it is the normal one.
+    pub(crate) fn pace(&self) -> Option<u64> {
+        registry::find(&self.target.adapter)?.pace(&self.target.options)
+    }
+
     /// Returns how long the clients are meant to work in all.
     pub(crate) fn duration(&self) -> Duration {
         let turns = |time: Duration, values: &Vec<_>| time.saturating_mul(values.len() as u32);
@@ -178,6 +200,13 @@ impl Config {
                 "run.filesystem",
                 "the schedule `crashes` builds its states with the simulated disk",
             ),
+            Schedule::Story(story) if story.has_episodes() => {
+                let why = format!(
+                    "episodes take only {}",
+                    EPISODE_KINDS.map(Kind::word).join(", ")
+                );
+                bad("faults", &why).filter(|_| !has_only(&EPISODE_KINDS))
+            }
             Schedule::Story(_) if !has_only(&KINDS) => bad(
                 "faults",
                 &format!("a story takes only {}", KINDS.map(Kind::word).join(", ")),

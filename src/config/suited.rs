@@ -19,6 +19,13 @@ const FOR_STORIES: [(&str, &str); 3] = [
     ("run.concurrency", "1n"),
     ("run.op_timeout", "2s"),
 ];
+/// The defaults for a story in episodes. Many of its calls hang, and must leave clients for the next ones.
+const FOR_EPISODES: [(&str, &str); 3] = [
+    ("faults", "partition,kill,pause"),
+    ("run.concurrency", "24n"),
+    ("run.op_timeout", "2s"),
+];
+
 /// The defaults for a sweep, whose time is that of one turn.
 const FOR_SWEEPS: [(&str, &str); 3] = [
     ("faults", "none"),
@@ -38,9 +45,18 @@ impl Layers {
             .map(|target| target.run_defaults())
             .unwrap_or_default();
         let schedule = &self.tree["schedule"];
+        let has_episodes = serde_yaml::from_value(schedule.clone())
+            .is_ok_and(|it: super::Schedule| it.has_episodes());
         let all = [
             (CRASHES, &FOR_CRASHES),
-            (STORY, &FOR_STORIES),
+            (
+                STORY,
+                if has_episodes {
+                    &FOR_EPISODES
+                } else {
+                    &FOR_STORIES
+                },
+            ),
             (SWEEP, &FOR_SWEEPS),
         ];
         let own = all

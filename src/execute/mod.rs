@@ -15,6 +15,7 @@
 #[cfg(feature = "agent")]
 mod crashes;
 mod drive;
+mod episodes;
 mod heal;
 mod judge;
 mod log_marks;
@@ -26,6 +27,8 @@ pub(crate) mod provision;
 mod recover;
 pub(crate) mod refuse;
 pub(crate) mod releases;
+#[cfg(feature = "agent")]
+mod residents;
 mod seal;
 mod search;
 mod sides;

@@ -19,6 +19,11 @@ pub(super) fn fetch(order: &mut Order, ui: &Ui) -> Result<(), Failure> {
 
 /// Fetches the releases, and puts their exact versions into a configuration.
 pub(crate) fn fetch_for(config: &mut Config, layers: &mut Layers, ui: &Ui) -> Result<(), Failure> {
+    if config.pace().is_some() && config.source != NodeSource::Machines {
+        return Err(Failure::usage(
+            "target.pace: it can be set only for servers that schism sets up itself",
+        ));
+    }
     let target = &mut config.target;
     let entry = registry::find(&target.adapter).filter(|_| config.source == NodeSource::Machines);
     let Some(release) = entry.and_then(|entry| entry.release(&target.options)) else {

@@ -106,7 +106,9 @@ impl Stage {
         let injector = injector(&watch, ready.capabilities, ready.deadman, &counters, sides)?;
         let ends = config.schedule.ends_at_a_crash(config.run.fail_fast);
         let injector = watch.listen(
-            injector.mounting(ready.mounts),
+            injector
+                .mounting(ready.mounts)
+                .with_residents(config.has_residents()),
             ends.then(|| enough.clone()),
         );
         let ui = Arc::clone(ui);

@@ -48,6 +48,8 @@ pub(crate) struct Abilities {
     pub(crate) operations: BTreeMap<Kind, bool>,
     /// Whether its crash states can be tried: each server is a daemon with a data directory.
     pub(crate) has_states: bool,
+    /// The time in which it says that it recovers, or zero.
+    pub(crate) recovers_within: std::time::Duration,
 }
 
 impl Abilities {
@@ -80,6 +82,7 @@ impl Abilities {
             ]),
             has_states: cfg!(feature = "agent") && nodes.iter().all(is_daemon),
             chores,
+            recovers_within: service.failings().recovers_within,
         }
     }
 }

@@ -27,6 +27,7 @@ use super::{
     record::{self, Record},
     room::{JOBS, Room},
     screen::{self, Screen},
+    share::Halves,
     swarm::{Plan, Situation, Swarm, Turn},
     tally::Tally,
 };
@@ -99,6 +100,7 @@ struct State {
     /// What each job is doing.
     doing: Vec<String>,
     room: Room,
+    halves: Halves,
     /// The number of clusters that were chosen for the evidence of a pass.
     urged: u32,
     /// The time that was spent on confirming bugs, or is set aside for it.
@@ -203,6 +205,7 @@ impl<'a> Drive<'a> {
                 ..Room::default()
             },
             urged: 0,
+            halves: Halves::default(),
             examining: Duration::ZERO,
             waiting: Vec::new(),
             closing: None,
@@ -265,6 +268,7 @@ impl<'a> Drive<'a> {
             false => budget,
         };
         let outcome = self.run(job, (&plan.layers, plan.seed), until, &is_needless)?;
+        self.state().halves.end(plan.replicates(), outcome.took);
         if shares {
             let (mut state, seconds) = (
                 self.state(),
@@ -319,7 +323,11 @@ impl<'a> Drive<'a> {
             return Ok(None);
         }
         let State {
-            tally, room, urged, ..
+            tally,
+            room,
+            urged,
+            halves,
+            ..
         } = &mut *state;
         let (elapsed, budget) = (self.began.elapsed(), self.terms.budget);
         let is_urgent = tally.lacks_ordeal() && elapsed >= budget / 4 && *urged < URGED;
@@ -343,8 +351,10 @@ impl<'a> Drive<'a> {
             },
             crashes_are_due: for_states.is_some() && !room.yields && !is_urgent,
             is_urgent,
+            replication_is_due: halves.replication_is_due(),
         };
         let plan = self.swarm.draw(&mut tally.deck, &now)?;
+        halves.begin(plan.replicates());
         if plan.crashes.is_some() {
             tally.crashing.has_begun = true;
             room.yields = !self.swarm.only_crashes();

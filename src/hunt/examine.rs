@@ -24,7 +24,7 @@ use crate::{
 
 /// The greatest number of moments in a script that are all taken for causes of its bug.
 const CAUSES: usize = 2;
-/// The number of tries on each real filesystem.
+/// The number of tries on each real filesystem, and at normal pace.
 const ON_EACH: usize = 2;
 
 /// A function that makes a run. It returns `None` if the user has stopped the hunt.
@@ -58,6 +58,8 @@ pub(super) struct Examined {
     moments: Vec<String>,
     /// The tries on real filesystems, if the bug needs a power failure.
     trials: Option<Trials>,
+    /// The tries at normal pace, in words, if the bug was found at another.
+    paces: Option<String>,
     /// The error that ended the tries early.
     pub(super) failure: Option<Failure>,
 }
@@ -84,6 +86,10 @@ pub(super) fn examine(
         }
         Ok(tried)
     };
+    // The tries at normal pace are slow, and must not be left without time.
+    let is_paced = whole.config()?.pace().is_some() && !is_brief;
+    let deadline =
+        deadline - deadline.saturating_duration_since(Instant::now()) / 2 * u32::from(is_paced);
     let mut search = Search::new(terminal, &attempt, task.tries, deadline);
     search.is_brief = is_brief;
     let failure =
@@ -124,9 +130,17 @@ pub(super) fn examine(
             let each = Filesystem::REAL.iter();
             trials
                 .0
-                .extend(each.map(|it| trial(&replay, *it, &attempt, terminal)));
+                .extend(each.map(|it| trial(replay.on(*it), *it, &attempt, terminal)));
             trials
         });
+    let pace = replay
+        .config()?
+        .pace()
+        .filter(|_| rate.hits > 0 && failure.is_none());
+    let paces = pace.map(|pace| match is_brief {
+        true => format!(" at pace {pace}; not yet tried at normal pace"),
+        false => at_normal_pace(&replay, pace, &attempt, terminal),
+    });
     let report = rejudge::run(&dir, terminal)?.report;
     let shown = report.findings.iter().find(|it| Some(it.number) == number);
     let shown = shown.map(|it| it.finding.clone());
@@ -140,6 +154,7 @@ pub(super) fn examine(
     }
     let learned = bug::Learned {
         rate: Some(rate),
+        paces: paces.clone(),
         recipe: Some(replay.recipe(&bug::recipe_file(&dir))?),
         trials: trials.clone().unwrap_or_default().0,
     };
@@ -161,30 +176,64 @@ pub(super) fn examine(
         recipe,
         moments,
         trials,
+        paces,
         failure,
     }))
 }
 
+type Attempt<'a> = dyn Fn(&Replay) -> Result<Tried, Failure> + 'a;
+
 /// Tries a bug on a real filesystem.
 fn trial(
-    replay: &Replay,
+    replay: Result<Replay, Failure>,
     filesystem: Filesystem,
-    attempt: &dyn Fn(&Replay) -> Result<Tried, Failure>,
+    attempt: &Attempt<'_>,
     terminal: &Terminal,
 ) -> Trial {
     let mut rate = Rate::default();
-    let mut once = || match attempt(&replay.on(filesystem)?)? {
+    let hindrance = replay
+        .and_then(|it| count(&it, &mut rate, attempt, terminal))
+        .err();
+    let mut trial = bug::trial(filesystem, rate);
+    trial.hindrance = hindrance.map(|failure| failure.message);
+    trial
+}
+
+/// Tries a bug at normal pace, and returns the words that follow its rate at the drawn `pace`.
+fn at_normal_pace(
+    replay: &Replay,
+    pace: u64,
+    attempt: &Attempt<'_>,
+    terminal: &Terminal,
+) -> String {
+    let (mut normal, mut rate) = (replay.clone(), Rate::default());
+    normal.unset(&["target", "pace"]);
+    match count(&normal, &mut rate, attempt, terminal) {
+        Err(why) if rate.tries == 0 => format!(
+            " at pace {pace}; not tried at normal pace ({})",
+            why.message
+        ),
+        _ => format!(
+            " at pace {pace}; {} of {} at normal pace",
+            rate.hits, rate.tries
+        ),
+    }
+}
+
+fn count(
+    replay: &Replay,
+    rate: &mut Rate,
+    attempt: &Attempt<'_>,
+    terminal: &Terminal,
+) -> Result<(), Failure> {
+    (0..ON_EACH).try_for_each(|_| match attempt(replay)? {
         Tried::Judged { hits, dir, .. } => {
             rate.add(!hits.is_empty());
             discard(&dir, terminal)
         }
         Tried::Broken(why) => Err(Failure::infrastructure(why)),
         Tried::Interrupted => Err(Failure::infrastructure("the hunt ended first")),
-    };
-    let hindrance = (0..ON_EACH).try_for_each(|_| once()).err();
-    let mut trial = bug::trial(filesystem, rate);
-    trial.hindrance = hindrance.map(|failure| failure.message);
-    trial
+    })
 }
 
 impl Examined {
@@ -204,6 +253,8 @@ impl Examined {
         bug.hits = self.rate.hits;
         hunt.filesystems
             .extend(self.trials.clone().map(|it| (bug.id.to_string(), it)));
+        hunt.paces
+            .extend(self.paces.clone().map(|it| (bug.id.to_string(), it)));
         bug.run = path_of(&self.dir);
         if let Some(shown) = &self.shown {
             (bug.title, bug.explanation) = (shown.title.clone(), shown.explanation.clone());

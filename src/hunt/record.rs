@@ -76,6 +76,7 @@ impl Record {
         for lead in &theirs.leads {
             lead.clone().join(&mut ours.leads);
         }
+        ours.paces.extend(theirs.paces.clone());
         for (bug, trials) in &theirs.filesystems {
             if !ours.filesystems.get(bug).is_some_and(Trials::have_shown) {
                 ours.filesystems.insert(bug.clone(), trials.clone());

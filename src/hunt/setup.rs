@@ -42,6 +42,10 @@ pub(super) struct Setup {
     pub(super) workloads: Vec<String>,
     /// How often the setup is drawn, compared with the others. The default is 1.
     pub(super) weight: Option<f64>,
+    /// When the system promises to go on.
+    pub(super) progress: Option<Vec<Progress>>,
+    /// Whether one node at a time may lose power in episodes, whatever `without` says.
+    pub(super) one_power_loss: bool,
     /// The only kinds of fault, if not empty.
     only: Vec<Kind>,
     /// Kinds of fault besides the usual ones.
@@ -50,6 +54,15 @@ pub(super) struct Setup {
     without: Vec<Kind>,
     /// The first version that withstands a kind of fault, or serves a workload.
     since: BTreeMap<String, String>,
+}
+
+/// A promise of progress. See [`nemesis::story::Walk`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Progress {
+    Majority,
+    Partial,
+    Strands,
 }
 
 impl Setup {

@@ -36,16 +36,22 @@ pub(super) enum Manner {
     Contention,
     /// A short run is recorded, and the servers start on every state that a crash could have left of it.
     Crashes,
+    /// One step follows the other, with few calls between them.
+    Story,
+    /// Leaders change quickly, and messages come late.
+    Replication,
 }
 
 impl Manner {
-    pub(super) const ALL: [Self; 6] = [
+    pub(super) const ALL: [Self; 8] = [
         Self::Search,
         Self::Behind,
         Self::Blind,
         Self::Routine,
         Self::Contention,
         Self::Crashes,
+        Self::Story,
+        Self::Replication,
     ];
 
     /// Returns its name in the records of hunts.
@@ -57,6 +63,8 @@ impl Manner {
             Self::Routine => "Routine",
             Self::Contention => "Contention",
             Self::Crashes => "Crashes",
+            Self::Story => "Story",
+            Self::Replication => "Replication",
         }
     }
 

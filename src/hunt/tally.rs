@@ -22,7 +22,7 @@ use super::{
     record::{Record, path_of},
     share::Share,
     stress::Manner,
-    swarm::{CRASHES_SETUP, Known, Plan, SETUP},
+    swarm::{Known, Plan},
 };
 use crate::repeat::outcome::{Outcome, Symptom};
 
@@ -160,7 +160,7 @@ impl Tally {
         }
         if plan.crashes.is_none() {
             let more = ((outcome.took.as_secs() + DRAW / 2) / DRAW).saturating_sub(1);
-            self.deck.put_off(SETUP, &plan.setup, more);
+            self.deck.put_off(plan.setups(), &plan.setup, more);
             let (setting, manner) = plan.manner();
             self.deck.put_off(setting, &manner, more);
         }
@@ -179,8 +179,7 @@ impl Tally {
         }
         // This release may lack a part that the setup or the workload needs.
         if outcome.verdict == Ending::Error && outcome.worked.is_zero() {
-            let setting = plan.crashes.as_ref().map_or(SETUP, |_| CRASHES_SETUP);
-            self.deck.put_off(setting, &plan.setup, PUT_OFF);
+            self.deck.put_off(plan.setups(), &plan.setup, PUT_OFF);
             put_off(&mut self.deck, plan.workload);
         }
         let (symptoms, ended) = (outcome.symptoms.iter(), began + outcome.took.as_secs_f64());
@@ -192,6 +191,7 @@ impl Tally {
             .filter(|_| outcome.verdict.has_verdict())
         {
             covered.calls += outcome.calls;
+            covered.add_episodes(&outcome.story.episodes, outcome.story.changes);
             if let Some(evidence) = &mut covered.evidence {
                 let strikes = outcome.strikes.values().filter(|_| plan.crashes.is_none());
                 let states = outcome
@@ -350,7 +350,7 @@ impl Tally {
         } else if standings.all(|it| it.is_known()) || outcome.exit == Exit::Pass.code() {
             // A run that fails but exits with 0 has found its findings in the baseline.
             Standing::Known
-        } else if symptom.finding.code == NO_RECOVERY {
+        } else if symptom.finding.code == NO_RECOVERY && !outcome.is_cured {
             Standing::Doubtful
         } else {
             Standing::New

@@ -43,6 +43,7 @@ struct Repeats {
     recipe: Option<String>,
     #[serde(default)]
     trials: Trials,
+    paces: Option<String>,
 }
 
 /// What some later runs have shown.
@@ -54,6 +55,8 @@ pub(crate) struct Learned {
     pub(crate) recipe: Option<String>,
     /// The tries on real filesystems.
     pub(crate) trials: Vec<Trial>,
+    /// The words that follow the rate, if that is not for the normal pace.
+    pub(crate) paces: Option<String>,
 }
 
 /// Returns the entry for tries on a real filesystem.
@@ -82,6 +85,7 @@ pub(crate) fn rewrite(
     if let Some(rate) = learned.rate {
         (repeats.hits, repeats.tries) = (rate.hits, rate.tries);
     }
+    repeats.paces = learned.paces.or(repeats.paces);
     repeats.recipe = learned.recipe.or(repeats.recipe);
     for trial in learned.trials {
         (repeats.trials.0).retain(|it| it.filesystem != trial.filesystem);
@@ -102,6 +106,7 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
         && let Ok(config) = layers.config()
     {
         describe(&config, &mut facts);
+        facts.has_episodes = config.schedule.has_episodes();
         facts.recipe = recipe_of(dir, report, &layers, &config);
         // Earlier releases recorded no such age, and lost writes of any.
         let is_aged = report.meta.config.contains("write_back:");
@@ -137,11 +142,13 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
         tries,
         recipe,
         trials,
+        paces,
     }) = repeats(dir)
     {
         facts.filesystems = (!trials.0.is_empty()).then(|| trials.words());
         facts.finding = finding;
-        facts.rate = (tries > 0).then(|| Rate { hits, tries }.to_string());
+        facts.rate =
+            (tries > 0).then(|| Rate { hits, tries }.to_string() + &paces.unwrap_or_default());
         facts.recipe = recipe.or(facts.recipe);
     }
     reports::bug::page(report, &facts)

@@ -18,7 +18,70 @@ pub(super) fn of_step(Told { step, calls, .. }: &Told) -> String {
     let (first, more) = calls.split_at(calls.len().min(CALLS));
     let more = (!more.is_empty()).then(|| format!("and {} more of that kind", more.len()));
     let calls = Vec::from_iter(first.iter().cloned().chain(more)).join("; ");
+    let node = if node.is_empty() || node == "all" {
+        "all nodes".to_owned()
+    } else {
+        node.replace('+', ", ")
+    };
+    let others = step
+        .others
+        .as_ref()
+        .filter(|it| *it != "all")
+        .map_or("the other nodes".to_owned(), |it| it.replace('+', ", "));
+    let links = match step.is_one_way {
+        _ if step.others == step.node || step.others.is_none() && node == "all nodes" => {
+            format!("among {node}")
+        }
+        true => format!("from {node} to {others}"),
+        false => format!("between {node} and {others}"),
+    };
+    let which = if step.is_busiest {
+        "the busiest connection"
+    } else {
+        "the connections"
+    };
     match &step.verb {
+        Verb::Calls(count) if step.node.is_some() => {
+            format!("Make {count} writes on {node}, one after the other.")
+        }
+        Verb::Write | Verb::Try | Verb::Measure if calls.is_empty() => {
+            format!("Send writes to {node} until one succeeds.")
+        }
+        Verb::Heal if step.others.is_some() => format!("Let the packets {links} through again."),
+        Verb::Episode(_) => format!("Find the leader. Here, it is {node}."),
+        Verb::Settle => {
+            "End all faults, wait until a write succeeds, and read on each node.".to_owned()
+        }
+        Verb::Agree => {
+            "Leave the faults as they are. Make a write, and wait until each node has it."
+                .to_owned()
+        }
+        Verb::Send(count) => format!("Send {count} writes to {node}, and do not wait for answers."),
+        Verb::Read => format!("Send a read to {node}, and do not wait for the answer."),
+        Verb::Load => "Keep sending requests to all nodes.".to_owned(),
+        Verb::Wait(time) => format!("Wait for {time}."),
+        Verb::Hold => format!("Delay all data on {which} {links}."),
+        Verb::Release(count) => format!("Deliver the next {count} pieces on each link {links}."),
+        Verb::Sent(count) => {
+            format!("Deliver the next {count} pieces that {node} sends, and delay the rest.")
+        }
+        Verb::Trickle(time) => format!("For {time}, deliver the data among {node} only in bursts."),
+        Verb::Strand => format!(
+            "Delay all packets of {which} {links}, in both directions. Let new connections work."
+        ),
+        Verb::Reset if step.is_one_way => {
+            format!("Reset {which} {links}, so that only the sender notices.")
+        }
+        Verb::Reset => format!("Reset {which} {links}."),
+        Verb::Elect => format!(
+            "Connect {others} until they elect a leader, and delay all that it then sends. Here, it is {node}."
+        ),
+        Verb::Pause => format!("Stop the server on {node} with SIGSTOP."),
+        Verb::Resume => "Let the stopped servers go on.".to_owned(),
+        Verb::Power => format!("Cut the power of {node}, and leave it off."),
+        Verb::Clock(_) => format!("Make the wall clock wrong: {step}."),
+        Verb::Stall => format!("Make the disk of {node} slow."),
+        Verb::Restore => format!("Make the clocks and the disks of {node} right again."),
         Verb::Calls(_) if calls.is_empty() => "Send no request.".to_owned(),
         Verb::Calls(_) => format!("Send these requests, one after the other: {calls}."),
         Verb::Write => format!(
@@ -28,7 +91,7 @@ pub(super) fn of_step(Told { step, calls, .. }: &Told) -> String {
         Verb::Kill => format!("Kill the server on {node} with SIGKILL, and leave it down."),
         Verb::Start => format!("Start the server on {node} again, with its data."),
         Verb::Cut => {
-            format!("Drop all packets between {node} and the other nodes, and leave it so.")
+            format!("Drop all packets {links}, and leave it so.")
         }
         Verb::Heal => format!("Let the packets of {node} through again."),
         Verb::Chore(name) => format!("Do the chore {name} on {node}."),

@@ -111,6 +111,7 @@ pub(crate) fn of_finding(run: &Path, found: &FindingEntry, entries: &[Entry]) ->
                 [one] => format!("{} takes no writes after the faults", one.seen.node),
                 _ => "the cluster takes no writes after the faults".to_owned(),
             },
+            Entry::Standstill(it) if it.writes.taken => "stays behind".to_owned(),
             Entry::Standstill(it) if it.absent.is_empty() => {
                 "the cluster takes no writes".to_owned()
             }

@@ -32,6 +32,7 @@ pub(super) fn entry(path: &Path) -> Option<&'static RegisteredTarget> {
     if file.software().is_some() {
         keys.extend(Deployment::OPTIONS.iter().map(|option| option.0));
     }
+    keys.extend(file.timers().map(|_| kit::Timers::OPTION.0));
     keys.push("at");
     let entry: &'static RegisteredTarget = Box::leak(Box::new(RegisteredTarget {
         kind: TargetKind::Adapter,

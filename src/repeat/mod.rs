@@ -7,6 +7,7 @@
 //! `wanted` decides whether that is the same bug, for a node by its signature. `shrink` searches for a smaller run.
 
 pub(crate) mod delta_debugging;
+mod episodes;
 pub(crate) mod launch;
 pub(crate) mod outcome;
 pub(crate) mod replay;

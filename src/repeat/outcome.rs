@@ -10,7 +10,7 @@ use checkers::{
     health::{CODES, NO_RECOVERY, NO_RESTART},
 };
 use history::fault::FaultSpan;
-use nemesis::Coverage;
+use nemesis::{Coverage, story};
 use reports::{
     FindingEntry, VerdictFile,
     across::{Ending, Fingerprint},
@@ -54,6 +54,9 @@ pub(crate) struct Outcome {
     pub(crate) verified: Vec<String>,
     pub(crate) warnings: Vec<Cause>,
     pub(crate) moments: Coverage,
+    pub(crate) story: story::Tally,
+    /// See [`subject::health::Stalled::is_cured`].
+    pub(crate) is_cured: bool,
     pub(crate) findings: Vec<FindingEntry>,
     pub(crate) symptoms: Vec<Symptom>,
     /// The crash states that were tried.
@@ -99,6 +102,8 @@ impl Outcome {
             verified: ended.verified,
             warnings: Vec::new(),
             moments: Coverage::default(),
+            story: Default::default(),
+            is_cured: false,
             findings: Vec::new(),
             symptoms: Vec::new(),
             crashes: None,
@@ -125,6 +130,9 @@ impl Outcome {
             return without_verdict(outcome);
         };
         let record = Record::read(dir.path())?;
+        let steps = record::lines(&dir.path().join(story::Told::FILE))?;
+        steps.iter().for_each(|told| outcome.story.add(told));
+        outcome.is_cured = subject::health::Health::read(dir.path())?.stalled.is_cured;
         let mut endings = Ending::ALL.into_iter();
         let ending = endings.find(|ending| ending.word() == verdict.verdict.word());
         outcome.verdict = ending.unwrap_or(Ending::Error);

@@ -11,7 +11,7 @@ use files::secrets::BLOT;
 use history::Nanos;
 use nemesis::{
     Cue, Filesystem, Kind, Line, Time, Trigger,
-    story::{Step, Story},
+    story::{Step, Story, Told},
 };
 use reports::{
     FindingEntry, VerdictFile,
@@ -58,6 +58,8 @@ pub(crate) struct Replay {
     pub(crate) wanted: Wanted,
     /// The time span of the original violation.
     pub(crate) seen: Option<(Nanos, Nanos)>,
+    /// The number of steps of its story that had begun by then.
+    pub(crate) told: usize,
     /// The default path of the file to which the shrunk configuration is written.
     pub(crate) home: PathBuf,
     /// True if a try stops as soon as a violation is detected.
@@ -123,6 +125,7 @@ impl Replay {
             seed: execute::choose(config.run.seed)?,
             wanted: Wanted::in_file(&files::read_yaml(path).unwrap_or_default()),
             seen: None,
+            told: 0,
             home: path.with_extension("shrunk.yaml"),
             fast: false,
         })
@@ -180,6 +183,8 @@ impl Replay {
             layers: recipe::scripted(&dir, meta, layers)?,
             wanted: Wanted::new(codes, marks.collect()),
             seen: counted.first().map(|v| (v.finding.from, v.finding.until)),
+            told: subject::record::lines::<Told>(&dir.path().join(Told::FILE))?
+                .partition_point(|it| counted.first().is_some_and(|v| it.at <= v.finding.until)),
             home: dir.path().join("shrunk.yaml"),
             fast: false,
         })

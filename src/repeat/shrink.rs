@@ -20,6 +20,7 @@ use subject::exit::Failure;
 
 use super::{
     delta_debugging::smallest,
+    episodes::{guilty_episode, shorter_episodes},
     replay::{Replay, Tried, faults, steps},
 };
 use crate::{
@@ -128,6 +129,9 @@ impl<'a> Search<'a> {
 
     /// Measures how often the whole run shows the violation, and then makes the run smaller.
     pub(crate) fn shrink(&mut self, whole: &Replay) -> Result<(), Stop> {
+        if whole.config()?.schedule.has_episodes() {
+            return self.confirm(whole, None, &[]);
+        }
         if self.test(whole.clone(), "the whole run", Until::Measured)? {
             self.reduce(whole, whole.script()?, &[])?;
         }
@@ -147,7 +151,14 @@ impl<'a> Search<'a> {
                 .test(whole.clone(), "the crash state", Until::Measured)
                 .map(drop);
         }
-        if whole.story().is_some() {
+        if let Some(story) = whole.story() {
+            if let Some(last) = guilty_episode(&story, whole.told) {
+                let mut part = whole.clone();
+                part.set_story(&last)?;
+                if self.test(part.clone(), "the last episode", Until::Decided)? {
+                    return self.reduce(&part, Vec::new(), options);
+                }
+            }
             // A story is long, and its rate says little about the short one that is wanted.
             return match self.test(whole.clone(), "the whole story", Until::Decided)? {
                 true => self.reduce(whole, Vec::new(), options),
@@ -188,9 +199,15 @@ impl<'a> Search<'a> {
             candidate.set_story(part)?;
             self.test(candidate, &steps(part.len()), Until::Decided)
         };
-        let (mut story, mut stop) = smallest(story, &mut still);
+        let (mut story, mut stop) = match whole.config()?.schedule.has_episodes() {
+            true => shorter_episodes(&story, &mut still),
+            false => smallest(story, &mut still),
+        };
         for at in 0..story.len() {
-            if stop.is_none() && matches!(story[at].verb, Verb::Calls(2..)) {
+            if stop.is_none()
+                && story[at].node.is_none()
+                && matches!(story[at].verb, Verb::Calls(2..))
+            {
                 let before = std::mem::replace(&mut story[at].verb, Verb::Calls(1));
                 match still(&story) {
                     Ok(true) => {}
@@ -200,7 +217,8 @@ impl<'a> Search<'a> {
         }
         (self.tries, self.needed) = usual;
         // The record has only the steps that made sense, with the nodes and roles that they really had.
-        if let Some(best) = &mut self.best {
+        let is_quiet = !whole.config()?.schedule.has_episodes();
+        if let Some(best) = self.best.as_mut().filter(|_| is_quiet) {
             let told: Vec<Told> = subject::record::lines(&best.shown.dir.path().join(Told::FILE))?;
             best.replay
                 .set_story(&Vec::from_iter(told.into_iter().map(|it| it.step)))?;
@@ -314,7 +332,7 @@ impl<'a> Search<'a> {
                 }
             }
         }
-        if config.run.concurrency.of(1) > 1 {
+        if config.run.concurrency.of(1) > 1 && !config.schedule.has_episodes() {
             self.set("run.concurrency", "1n".into(), "one client per node")?;
         }
         Ok(())

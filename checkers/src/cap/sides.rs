@@ -112,7 +112,7 @@ fn touches(fault: &FaultSpan, nodes: &[String]) -> bool {
     may_bite && hit.any(|node| nodes.contains(node))
 }
 
-fn members<O: Operation>(nodes: &[String], history: &History<O>) -> Vec<bool> {
+pub(super) fn members<O: Operation>(nodes: &[String], history: &History<O>) -> Vec<bool> {
     let names = history.nodes().iter();
     names
         .map(|(_, name)| nodes.iter().any(|node| node == name))

@@ -10,11 +10,13 @@ mod moments;
 mod packets;
 mod power;
 mod pressure;
+mod resident;
 mod spoil;
 
 use std::{ffi::OsString, process::ExitCode};
 
 pub use fuse::crashes;
+pub use resident::Resident;
 
 /// Runs the helper that the first argument names, and returns its exit code. Returns `None` if there is no such helper.
 ///
@@ -26,6 +28,7 @@ pub use fuse::crashes;
 /// - `ping` prints `pong`, which shows that this program can run on the node.
 /// - `power` simulates a power loss of the node.
 /// - `pressure` starves the node of processor time, memory or file descriptors.
+/// - `resident` stays on a node of a lab, and runs its commands without a login.
 /// - `spoil` damages files.
 pub fn node_main(args: &[OsString]) -> Option<ExitCode> {
     let (name, rest) = args.split_first()?;
@@ -37,6 +40,7 @@ pub fn node_main(args: &[OsString]) -> Option<ExitCode> {
         "fuse" => Some(fuse::main(rest)),
         "moments" => Some(moments::main(rest)),
         "pressure" => Some(pressure::main(rest)),
+        "resident" => Some(resident::main(rest)),
         "spoil" => Some(spoil::main(rest)),
         "packets" => Some(packets::main(rest)),
         _ => None,

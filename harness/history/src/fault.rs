@@ -43,6 +43,12 @@ pub const NOT_REACHED: &str = "not reached";
 /// the format of `faults.jsonl`.
 pub const TOLD: &str = "> ";
 
+/// What follows the leader's side in the description of a partition. It is part of the format of `faults.jsonl`.
+pub const LEADER: &str = " (leader)";
+
+/// The beginning of the description of a partition whose links work in one direction. It is part of the format of `faults.jsonl`.
+pub const ONE_WAY: &str = "one way: ";
+
 /// One line of `faults.jsonl`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FaultEvent {

@@ -112,7 +112,7 @@ pub use padding::Padding;
 pub use product::Product;
 pub use queue::Queue;
 pub use register::{Register, Registers};
-pub use release::{Deployment, FetchError, Release, Software, Source, Tiny, Version, Way};
+pub use release::{Deployment, FetchError, Release, Software, Source, Timers, Tiny, Version, Way};
 #[doc(hidden)]
 pub use released::{Attachment, Opening, Speaks, Via};
 pub use revisions::Revised;

@@ -37,6 +37,9 @@ pub trait Product: Send + Sync + 'static {
     /// it keeps the options and the number of nodes as they are. The guide to `schism hunt` describes the format.
     const SAFE: &'static str = "";
 
+    /// The timers of its [`SOFTWARE`](Self::SOFTWARE). A target that names them has the option `pace`.
+    const TIMERS: Option<crate::Timers> = None;
+
     /// The options that change only what the clients do. The schedule `sweep` varies them on a server that keeps running, and needs
     /// [`System::drop_tables`](control::System::drop_tables) for that.
     const CLIENT_OPTIONS: &'static [&'static str] = &[];

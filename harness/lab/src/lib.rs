@@ -45,6 +45,7 @@ mod root;
 mod rundir;
 mod sshd;
 mod supervisor;
+mod tap;
 mod whose;
 
 pub use config::{LABS, LabConfig, MAX_NODES, Storage};
@@ -54,3 +55,4 @@ pub use node::node_init_main;
 pub use preflight::preflight;
 pub use protocol::NodeState;
 pub use supervisor::supervisor_main;
+pub use tap::{Ports, Tap};

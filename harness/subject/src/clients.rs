@@ -36,6 +36,7 @@ use crate::{
     revisions::Revisions,
     settings::Settings,
     sinks::{Calls, Live, Notices},
+    steered::{Helm, Steered},
     writes::{Tally, Writing},
 };
 
@@ -119,6 +120,15 @@ pub trait AnyClients: Send {
         wish: (Wish, &[usize]),
         within: Duration,
     ) -> BoxFuture<'a, Result<Heard, RunError>>;
+    /// Makes the calls that a helm orders, until it ends them.
+    fn steered<'a>(
+        &'a mut self,
+        _stop: &'a StopToken,
+        _helm: Helm,
+    ) -> BoxFuture<'a, Result<PhaseSummary, RunError>> {
+        Box::pin(async { Err(RunError::Closed) })
+    }
+
     /// Returns a switch. While it is on, the workload begins no call.
     fn hush(&self) -> Arc<AtomicBool>;
     /// Returns the handle that tells clients which nodes are cut off.
@@ -535,6 +545,21 @@ impl<O: Codec> AnyClients for Typed<O> {
             self.driver.run(calls, stop, FINAL_PHASE).await?;
             Ok(self.quiet.heard())
         })
+    }
+
+    fn steered<'a>(
+        &'a mut self,
+        stop: &'a StopToken,
+        helm: Helm,
+    ) -> BoxFuture<'a, Result<PhaseSummary, RunError>> {
+        let is_read = self.everywhere.as_ref().map(|_| self.quiet.is_read);
+        let calls = Steered::new(
+            helm,
+            self.writing.calls().boxed(),
+            is_read,
+            self.quiet.changes,
+        );
+        Box::pin(self.driver.run(Box::new(calls), stop, FINAL_PHASE))
     }
 
     fn hush(&self) -> Arc<AtomicBool> {

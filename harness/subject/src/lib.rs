@@ -27,6 +27,7 @@ pub mod record;
 pub mod revisions;
 pub mod settings;
 pub mod sinks;
+pub mod steered;
 mod taken;
 mod typed;
 pub mod writes;

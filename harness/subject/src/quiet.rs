@@ -53,8 +53,8 @@ type Past<O> = Arc<Mutex<Vec<(Context, Event<O>)>>>;
 pub(crate) struct Quiet<O: Codec> {
     /// Returns the calls of the workload from their beginning.
     anew: Box<dyn Fn() -> Option<Load<O>> + Send>,
-    is_read: fn(&O::Call) -> bool,
-    changes: fn(&O::Call) -> bool,
+    pub(crate) is_read: fn(&O::Call) -> bool,
+    pub(crate) changes: fn(&O::Call) -> bool,
     names: Vec<String>,
     /// What the workload's generator has been told so far.
     past: Past<O>,

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 /// The cut links `(from, to)`: packets from `from` do not arrive at `to`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Links {
+pub(crate) struct Links {
     size: usize,
     cut: BTreeSet<(usize, usize)>,
 }
@@ -22,7 +22,7 @@ impl Links {
     }
 
     /// Cuts all links except those for which `keep` returns true.
-    fn keeping(size: usize, keep: impl Fn(usize, usize) -> bool) -> Self {
+    pub(crate) fn keeping(size: usize, keep: impl Fn(usize, usize) -> bool) -> Self {
         let mut links = Self::none(size);
         for from in 0..size {
             for to in 0..size {
@@ -102,7 +102,7 @@ impl Links {
 
     /// Returns the maximal cliques of nodes that all hear each other, ordered by their first members. Uses the algorithm of Bron
     /// and Kerbosch (1973), which is fast for the graphs above because they are unions or rings of cliques.
-    pub(super) fn groups(&self) -> Vec<Vec<usize>> {
+    pub(crate) fn groups(&self) -> Vec<Vec<usize>> {
         fn grow(
             links: &Links,
             group: &mut Vec<usize>,

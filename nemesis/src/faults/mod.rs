@@ -44,6 +44,7 @@ pub use disk::{Disk, Trouble};
 pub use fill::Fill;
 pub use freeze::Freeze;
 pub use kill::Kill;
+pub(crate) use links::Links;
 pub use lose_unsynced::{LoseUnsynced, Survive};
 pub use maintenance::Maintenance;
 pub use membership::Membership;

@@ -2,6 +2,7 @@
 //! that connects the two sides. Unless the user asks otherwise, the partition leaves a majority of the nodes working.
 
 use control::Node;
+use history::fault::{LEADER, ONE_WAY};
 use rand::{RngExt, seq::SliceRandom};
 use rand_pcg::Pcg64;
 
@@ -155,9 +156,9 @@ pub(super) fn drawn<'a>(
         Shape::OneWay => {
             let (few, rest) = (braces(&order[..isolated]), braces(&order[isolated..]));
             let what = if mute {
-                format!("one way: what {few} sends does not reach {rest}")
+                format!("{ONE_WAY}what {few} sends does not reach {rest}")
             } else {
-                format!("one way: what {rest} sends does not reach {few}")
+                format!("{ONE_WAY}what {rest} sends does not reach {few}")
             };
             (what, part(&order[..isolated]))
         }
@@ -170,7 +171,7 @@ pub(super) fn drawn<'a>(
             view.names(),
         ),
         Shape::Leader => (
-            format!("{} (leader) | {}", braces(&order[..1]), braces(&order[1..])),
+            format!("{}{LEADER} | {}", braces(&order[..1]), braces(&order[1..])),
             part(&order[..1]),
         ),
         Shape::One | Shape::Minority | Shape::Nodes(_) => (

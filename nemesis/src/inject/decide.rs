@@ -93,6 +93,9 @@ impl Injector {
                 other.0
             )));
         }
+        if self.has_residents && matches!(spec, FaultSpec::Kill(_) | FaultSpec::Pause(_)) {
+            plan.probes.clear();
+        }
         if let Some(when) = when {
             plan.what = format!("{}, {when}", plan.what);
         }

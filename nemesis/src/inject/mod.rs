@@ -98,6 +98,8 @@ pub struct Injector {
     vigil: Vigil,
     traps: Traps,
     wires: Wires,
+    /// See [`with_residents`](Self::with_residents).
+    has_residents: bool,
     /// The commands that mount the filesystems of each node again after a reboot.
     mounts: BTreeMap<String, Vec<Command>>,
 }
@@ -147,6 +149,7 @@ impl Injector {
             vigil: Vigil::default(),
             traps: Traps::default(),
             wires: Wires::default(),
+            has_residents: false,
             mounts: BTreeMap::new(),
         }
     }
@@ -167,6 +170,32 @@ impl Injector {
     pub fn mounting(mut self, mounts: BTreeMap<String, Vec<Command>>) -> Self {
         self.mounts = mounts;
         self
+    }
+
+    /// Says whether residents run the commands, in a lab that ends with the run. The ledger is then not synced, and since a resident
+    /// sees each process of a server stop or end, no probe looks at its port.
+    pub fn with_residents(mut self, has: bool) -> Self {
+        (self.has_residents, self.ledger.syncs) = (has, !has);
+        self
+    }
+
+    /// Records a fault that a switch has applied and now ended. `seen` is its effect.
+    pub(crate) fn record(&self, mut event: FaultEvent, seen: String) {
+        let (began, now) = (event.time, self.now());
+        let steps = [
+            (FaultStep::Inject, began, String::new()),
+            (FaultStep::Verify, now, seen),
+            (FaultStep::Heal, now, String::new()),
+            (
+                FaultStep::HealVerify,
+                now,
+                "the switch no longer has this rule".to_owned(),
+            ),
+        ];
+        for (step, time, detail) in steps {
+            (event.step, event.time, event.until, event.detail) = (step, time, time, detail);
+            (self.on_step)(&event);
+        }
     }
 
     /// Records in the ledger which files were copied to the nodes, so that `schism heal` can remove them if the run dies. Call

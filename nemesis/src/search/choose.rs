@@ -42,6 +42,9 @@ const BLACKOUTS: f64 = 0.25;
 /// that be changed.
 const BEHIND: [u64; 3] = [2_000, 20_000, 20_000];
 
+/// The number of chores, moves of the leader and cuts that a node gets while one of its operations stalls.
+const MEANWHILE: usize = 2;
+
 /// What the search knows about the cluster.
 pub(super) struct Ground {
     pub(super) nodes: usize,
@@ -71,6 +74,8 @@ pub(super) struct Strike {
     pub(super) patience: Duration,
     /// The crash that follows on the same node, once the system has had time to build on what the strike did.
     pub(super) then: Option<Blow>,
+    /// The work that is caused on the same node while the strike stalls an operation.
+    pub(super) meanwhile: Vec<Blow>,
 }
 
 /// The faults of an episode that wait for no moment.
@@ -468,7 +473,19 @@ impl Chooser {
             .min_by_key(|it| it.fault.kind() != Kind::LoseUnsynced)
             .cloned();
         let then = crash.map(|crash| self.blow(&crash));
+        let stalls =
+            matches!(&way.fault, FaultSpec::Disk(disk) if disk.how == [crate::Trouble::Stall]);
+        let is_work = |it: &&Means| {
+            stalls
+                && matches!(
+                    it.fault.kind(),
+                    Kind::Maintenance | Kind::MoveLeader | Kind::Partition
+                )
+        };
+        let works = Vec::from_iter(self.causes.iter().filter(is_work).cloned());
+        let works = Vec::from_iter(works.sample(&mut self.rng, MEANWHILE));
         Strike {
+            meanwhile: works.into_iter().map(|it| self.blow(it)).collect(),
             then,
             way: way.name.clone(),
             cue,

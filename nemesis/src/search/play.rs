@@ -173,16 +173,21 @@ impl<'a> Stage<'a> {
                     return self.heal(fault);
                 }
                 rest = Box::new(move || {
-                    self.sleep(strike.blow.lasting.saturating_sub(began.elapsed()));
-                    self.heal(fault);
+                    let aimed = |blow: &Blow| Blow {
+                        fault: blow.fault.aimed(&there),
+                        ..blow.clone()
+                    };
+                    std::thread::scope(|scope| {
+                        scope.spawn(|| {
+                            self.together(&Vec::from_iter(strike.meanwhile.iter().map(aimed)))
+                        });
+                        self.sleep(strike.blow.lasting.saturating_sub(began.elapsed()));
+                        self.heal(fault);
+                    });
                     if let Some(crash) = &strike.then {
                         self.health(&|| false);
                         self.sleep(REST);
-                        let fault = crash.fault.aimed(&there);
-                        self.pass(&Blow {
-                            fault,
-                            ..crash.clone()
-                        });
+                        self.pass(&aimed(crash));
                     }
                 });
             }

@@ -78,7 +78,11 @@ impl Cast {
             }
         });
         let node = Some(self.members[at].name.clone());
-        Step { verb, role, node }
+        Step {
+            role,
+            node,
+            ..Step::of(verb)
+        }
     }
 
     /// Returns the steps that a written one stands for on these nodes. There are none if it makes no sense now, such as the start

@@ -1,12 +1,12 @@
 //! Carries out the steps of a story that are faults, and keeps track of the nodes. Calls and waits are the work of its caller.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use history::{Nanos, Outcome, fault::FaultId};
 use serde::{Deserialize, Serialize};
 
 use super::{Step, Story, Verb, cast::Cast, walk::Walker};
-use crate::{Coverage, FaultSpec, Faults, Injector, Kind, Order};
+use crate::{Coverage, Faults, Injector, Order};
 
 /// A step that was carried out: a line of `story.jsonl`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +22,9 @@ pub struct Told {
     /// The calls that it has made, in words.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub calls: Vec<String>,
+    /// The leader, if the step is of an episode, and the system has named one during it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub leader: Option<String>,
 }
 
 impl Told {
@@ -58,13 +61,7 @@ impl<'a> Teller<'a> {
                 let memory = walk.memory.as_deref().map(Coverage::read).transpose();
                 let memory =
                     memory.map_err(|e| format!("cannot read the story's `memory`: {e}"))?;
-                let chores = system.administration().into_iter();
-                let chores = chores.flat_map(|it| it.chores(&cluster.nodes()[0]));
-                let mut chores = BTreeSet::from_iter(chores.map(|chore| chore.name));
-                if let FaultSpec::Maintenance(it) = super::defined(Kind::Maintenance, faults) {
-                    chores.retain(|name| it.chore.is_empty() || it.chore.contains(name));
-                }
-                let means = (faults.kinds(), Vec::from_iter(chores));
+                let means = (faults.kinds(), super::chores(injector, faults));
                 let memory = memory.unwrap_or_default().sequences;
                 (Some(Walker::new(walk, means, memory, seed)), Vec::new())
             }
@@ -148,6 +145,7 @@ impl<'a> Teller<'a> {
             step,
             fault,
             calls,
+            leader: None,
         }))
     }
 

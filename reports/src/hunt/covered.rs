@@ -32,9 +32,39 @@ pub struct Covered {
     pub exhausted: BTreeSet<String>,
     /// What a pass needs besides calls and verdicts. Records of earlier releases lack it.
     pub evidence: Option<Evidence>,
+    /// The number of episodes of each tactic.
+    pub tactics: BTreeMap<String, u64>,
+    /// The number of changes of leader that these have seen.
+    pub leaders: u64,
 }
 
 impl Covered {
+    /// Adds episodes, and their changes of leader.
+    pub fn add_episodes(&mut self, tactics: &BTreeMap<String, u64>, leaders: u64) {
+        self.leaders += leaders;
+        for (name, episodes) in tactics {
+            *self.tactics.entry(name.clone()).or_default() += episodes;
+        }
+    }
+
+    fn episodes(&self) -> Option<String> {
+        let each = self
+            .tactics
+            .iter()
+            .map(|(name, n)| format!("{name} × {}", grouped(*n)));
+        let (leaders, all) = (
+            count(self.leaders, "change", "changes"),
+            self.tactics.values().sum(),
+        );
+        (all > 0).then(|| {
+            format!(
+                "{leaders} of leader in {}{}",
+                count(all, "episode", "episodes"),
+                named(" (", each, ")")
+            )
+        })
+    }
+
     /// Adds the work of another hunt.
     pub fn add(&mut self, other: &Self) {
         self.workloads.extend(other.workloads.iter().cloned());
@@ -46,6 +76,7 @@ impl Covered {
             .evidence
             .zip(other.evidence)
             .and_then(|(a, b)| a.plus(b));
+        self.add_episodes(&other.tactics, other.leaders);
         self.calls += other.calls;
         self.states += other.states;
         self.exhausted.extend(other.exhausted.iter().cloned());
@@ -93,6 +124,7 @@ impl Hunt {
                 count(covered.strikes.values().sum(), "strike", "strikes"),
                 named(" (", strikes, ")")
             ),
+            covered.episodes().unwrap_or_default(),
             self.states().unwrap_or_default(),
         ];
         let never = [

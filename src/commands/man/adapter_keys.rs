@@ -64,6 +64,10 @@ pub(super) const GROUPS: [Group; 15] = [
                 "Settings of the server, by name. Tiny values and `target.settings` override them. Templates get the result as `settings`.",
             ),
             (
+                "timers",
+                "Settings that time elections, with their usual values, such as `1000ms`. `target.pace` divides them, and hunts draw a pace up to 4.",
+            ),
+            (
                 "tiny",
                 "Settings that make rare work common, by name. `target.tiny=true` and hunts use them.",
             ),
@@ -409,6 +413,14 @@ pub(super) const GROUPS: [Group; 15] = [
             (
                 "weight",
                 "How often the setup is drawn, compared with the others. Default: 1.",
+            ),
+            (
+                "progress",
+                "When the system promises to go on: with a connected `majority`, under `partial` cuts, and with `strands`, which are silent connections. The default is `[strands]` if the adapter has `recovers_within`.",
+            ),
+            (
+                "one_power_loss",
+                "Whether one node at a time may lose power in episodes, although `without` names `lose-unsynced`.",
             ),
             ("only", "The only kinds of fault."),
             ("with", "Kinds of fault besides the usual ones."),

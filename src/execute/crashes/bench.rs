@@ -2,30 +2,24 @@
 
 use std::{
     io,
-    net::TcpListener,
     sync::Arc,
     time::{Duration, Instant},
 };
 
 use agent::crashes::{Filling, Life, Link, Server, Trace};
-use control::{Cluster, Command, Illness, Node, RemoteExt as _, System};
+use control::{Cluster, Illness, Node, System};
 use kit::{Lacks, Service};
 use nemesis::{Capabilities, Faults, Kind, preflight};
 use runner::{StopToken, store::Store};
-use rustix::net::sockopt::{Timeout, set_socket_timeout};
 use subject::exit::Failure;
 
 use super::Plan;
 use crate::{
-    execute::{heal::complaint, start::HEALTHY},
+    execute::{heal::complaint, residents, start::HEALTHY},
     process::current_exe::ourselves,
     recorded::logs,
 };
 
-/// Starts a command that outlives its login.
-const DETACHED: &str = r#"setsid "$@" </dev/null >/dev/null 2>&1 &"#;
-/// The time within which a resident must connect.
-const CONNECTS: Duration = Duration::from_secs(30);
 /// The longest wait for one node, after which the others are looked at.
 const GLANCE: Duration = Duration::from_millis(50);
 /// The time for which a system is asked again if it says that something is lost.
@@ -102,11 +96,6 @@ impl Bench {
                 ))
             })?
             .capabilities;
-        let listener =
-            TcpListener::bind((cluster.control_addresses[0].as_str(), 0)).map_err(broken)?;
-        set_socket_timeout(&listener, Timeout::Recv, Some(CONNECTS))
-            .map_err(|e| broken(e.into()))?;
-        let address = listener.local_addr().map_err(broken)?.to_string();
         let mut residents = Vec::new();
         for node in cluster.nodes() {
             let server = server(system, node).ok_or_else(|| {
@@ -115,19 +104,11 @@ impl Bench {
                     system.name()
                 ))
             })?;
-            let words = [
-                &capabilities.helper[&node.name],
-                "node",
-                "crashes",
-                &address,
-            ];
-            cluster
-                .remote(&node.name)
-                .run(&Command::script(DETACHED, words).root())?;
+            let stream =
+                residents::call(&cluster, node, &capabilities.helper[&node.name], "crashes");
             let (node, data) = (node.clone(), server.data.clone());
-            let link = listener
-                .accept()
-                .and_then(|(stream, _)| Link::new(stream, server))
+            let link = stream
+                .and_then(|it| Link::new(it, server))
                 .map_err(broken)?;
             residents.push(Resident {
                 node,

@@ -49,6 +49,16 @@ fn weight(workload: &str, manner: Manner) -> f64 {
         // Each crash state would have to wait for the messages that were held.
         (Consumers::NAME, Manner::Crashes) => 0.01,
         (_, Manner::Crashes) => 1.0,
+        // Each of their reads shows all writes so far, and calls without an answer cost their checkers nothing.
+        (ListAppend::NAME, Manner::Replication) => 12.0,
+        (Sets::NAME | Logs::NAME, Manner::Replication) => 6.0,
+        (_, Manner::Replication) => {
+            if can_be_read(workload) {
+                1.0
+            } else {
+                0.5
+            }
+        }
         // These follow the state of a node while it is replaced by a snapshot.
         (Watches::NAME | Logs::NAME | Queues::NAME, Manner::Behind) => 6.0,
         (
@@ -66,6 +76,12 @@ fn weight(workload: &str, manner: Manner) -> f64 {
     }
 }
 
+/// Returns whether reads show the data of a workload, and leave it as it is.
+pub(super) fn can_be_read(workload: &str) -> bool {
+    let workload = subject::named(workload).ok().and_then(|it| it.workload);
+    workload.is_some_and(|it| it.driven.can_be_read())
+}
+
 impl Swarm {
     /// Draws the workload. `version` is that of the server, if it is known.
     pub(super) fn workload(
@@ -80,6 +96,7 @@ impl Swarm {
             true => allows(setup, name) && setup.is_ready_for(name, version),
             false => name == self.config.workload.0,
         });
+        served.retain(|name| manner != Manner::Story || can_be_read(name));
         let weighted = served.iter().map(|it| (name(it), weight(it, manner)));
         let at = deck.share(&manner.workloads(), weighted);
         let workload = at.map(|at| &served[at]).ok_or_else(|| {

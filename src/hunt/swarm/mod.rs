@@ -3,6 +3,7 @@
 
 mod crashes;
 mod load;
+mod stories;
 
 use std::{collections::BTreeSet, path::PathBuf, time::Duration};
 
@@ -34,6 +35,9 @@ const WORKLOAD: &str = "workload";
 pub(super) const SETUP: &str = "setup";
 /// The same for crash states.
 pub(super) const CRASHES_SETUP: &str = "setup of crashes";
+/// The same for episodes.
+const REPLICATION_SETUP: &str = "setup of replication";
+
 /// The number of draws that the target may refuse in a row.
 const PATIENCE: usize = 100;
 /// The number of strikes after which a search ends.
@@ -43,7 +47,7 @@ const BLIND: f64 = 0.2;
 /// The share of episodes in which a follower falls behind, in [`Manner::Behind`].
 const LAG: f64 = 0.9;
 
-const PADDINGS: &[(u64, f64)] = &[(0, 2.0), (200, 1.0), (1500, 2.0)];
+const PADDINGS: &[(u64, f64)] = &[(0, 2.0), (200, 1.0), (1500, 2.0), (6000, 0.7)];
 
 /// The configurations that a hunt may try.
 pub(super) struct Swarm {
@@ -74,6 +78,8 @@ pub(super) struct Situation<'a> {
     pub(super) turn: Turn<'a>,
     /// Whether they have had less than their share of the time.
     pub(super) crashes_are_due: bool,
+    /// The same for replication.
+    pub(super) replication_is_due: bool,
     /// Whether the cluster should have several nodes and faults, which a pass needs.
     pub(super) is_urgent: bool,
 }
@@ -133,6 +139,16 @@ impl Plan {
         (Manner::setting(self.nodes), self.manner.saved().to_owned())
     }
 
+    /// Returns whether the cluster tests replication.
+    pub(super) fn replicates(&self) -> bool {
+        self.manner == Manner::Replication
+    }
+
+    /// Returns the name under which the deck has counted its setup.
+    pub(super) fn setups(&self) -> &'static str {
+        setups(self.crashes.is_some(), self.replicates())
+    }
+
     /// Returns the name of the way in which the cluster is stressed.
     pub(super) fn way(&self) -> &'static str {
         match self.manner {
@@ -147,6 +163,8 @@ impl Plan {
             Manner::Routine => "in turn",
             Manner::Contention => "no faults",
             Manner::Crashes => "crash states",
+            Manner::Story => "story",
+            Manner::Replication => "replication",
         }
     }
 
@@ -269,6 +287,12 @@ impl Swarm {
 
     /// Draws the next cluster. A hunt begins with crash states even if all were tried before, because the program may have changed.
     pub(super) fn draw(&self, deck: &mut Deck, now: &Situation<'_>) -> Result<Plan, Failure> {
+        if now.replication_is_due
+            && self.can_replicate()
+            && let Some(plan) = (0..PATIENCE).find_map(|_| self.attempt(deck, now, None).ok())
+        {
+            return Ok(plan);
+        }
         let none = BTreeSet::new();
         let anew = Turn {
             exhausted: &none,
@@ -289,6 +313,7 @@ impl Swarm {
             // The target may refuse every setup with several nodes.
             let now = Situation {
                 is_urgent: now.is_urgent && number < PATIENCE / 2,
+                replication_is_due: false,
                 ..*now
             };
             drawn = drawn.or_else(|_| self.attempt(deck, &now, turn));
@@ -304,7 +329,7 @@ impl Swarm {
         turn: Option<Turn<'_>>,
     ) -> Result<Plan, Failure> {
         let mut layers = self.layers.clone();
-        let (number, nodes, drawn) = self.setup(deck, turn, now.is_urgent)?;
+        let (number, nodes, drawn) = self.setup(deck, turn, now)?;
         let setup = &self.setups[number];
         if self.most_nodes().is_some() {
             layers.set("cluster.lab", nodes.into(), HUNT)?;
@@ -330,7 +355,7 @@ impl Swarm {
         // The user's options may rule out this setup, which then uses no time and would have every turn.
         let abilities = self.abilities(&layers.config()?, nodes).inspect_err(|_| {
             deck.put_off(
-                turn.map_or(SETUP, |_| CRASHES_SETUP),
+                setups(turn.is_some(), now.replication_is_due),
                 &drawn,
                 PATIENCE as u64,
             );
@@ -350,10 +375,11 @@ impl Swarm {
             abilities: &abilities,
             restart: software.map_or(0, |it| it.restarts_within.as_secs()),
         };
-        let manner = turn.map_or_else(
-            || self.manner(deck, setup, &stress, now.is_urgent),
-            |_| Manner::Crashes,
-        );
+        let manner = match turn {
+            Some(_) => Manner::Crashes,
+            None if now.replication_is_due => Manner::Replication,
+            None => self.manner(deck, setup, &stress, now.is_urgent),
+        };
         self.tiny(deck, manner, &mut layers)?;
         self.workload(deck, (setup, version), (&abilities, manner), &mut layers)?;
         self.leave_out_calls(deck, &mut layers)?;
@@ -388,6 +414,9 @@ impl Swarm {
         let (nodes, workload) = (stress.nodes, layers.config()?.workload.0);
         let is_known = now.known.is_any || now.known.workloads.contains(workload);
         self.put(layers, "run.fail_fast", !is_known)?;
+        if matches!(manner, Manner::Story | Manner::Replication) {
+            return self.story(deck, now, (manner, setup, stress), layers);
+        }
         let faults = match manner {
             Manner::Contention | Manner::Routine => json!("none"),
             _ => stress.faults(deck, manner),
@@ -432,7 +461,7 @@ impl Swarm {
             }
             Manner::Routine => self.put(layers, "schedule", stress.routine(deck))?,
             Manner::Contention => self.sweep(setup, (nodes, now.longest), layers)?,
-            Manner::Crashes => {}
+            Manner::Crashes | Manner::Story | Manner::Replication => {}
         }
         Ok(())
     }
@@ -489,7 +518,7 @@ impl Swarm {
         &self,
         deck: &mut Deck,
         turn: Option<Turn<'_>>,
-        is_urgent: bool,
+        now: &Situation<'_>,
     ) -> Result<(usize, usize, String), Failure> {
         let sizes = match self.most_nodes() {
             Some(most) => 1..=usize::from(most),
@@ -513,7 +542,14 @@ impl Swarm {
         }
         let best = all.iter().map(|(distance, ..)| *distance).min();
         all.retain(|(distance, ..)| Some(*distance) == best);
-        if is_urgent && all.iter().any(|(.., nodes)| *nodes > 1) {
+        let is_cut = |number: usize| {
+            self.setups[number]
+                .faults(now.version)
+                .iter()
+                .any(|it| it.0 == Kind::Partition)
+        };
+        all.retain(|(_, number, nodes)| !now.replication_is_due || *nodes >= 3 && is_cut(*number));
+        if now.is_urgent && all.iter().any(|(.., nodes)| *nodes > 1) {
             all.retain(|(.., nodes)| *nodes > 1);
         }
         // A single server starts on a state in a fraction of the time that a cluster needs.
@@ -531,7 +567,7 @@ impl Swarm {
         });
         let named = Vec::from_iter(named);
         let none = || Failure::usage(format!("{} has no safe setup", self.target.name));
-        let setting = turn.map_or(SETUP, |_| CRASHES_SETUP);
+        let setting = setups(turn.is_some(), now.replication_is_due);
         let at = deck.share(setting, named.clone()).ok_or_else(none)?;
         let (_, number, nodes) = all[at];
         Ok((number, nodes, named[at].0.clone()))
@@ -567,7 +603,7 @@ impl Swarm {
             return Ok(());
         }
         let share = match manner {
-            Manner::Behind | Manner::Crashes => "all",
+            Manner::Behind | Manner::Crashes | Manner::Replication => "all",
             // Frequent snapshots replace the state that the work has left.
             Manner::Routine => deck.word("tiny in turn", &[("all", 1.0), ("none", 2.0)]),
             _ => deck.word("tiny", &[("all", 3.0), ("some", 3.0), ("none", 1.5)]),
@@ -630,6 +666,11 @@ impl Swarm {
         let all = [
             (Manner::Search, search, faulty && has_moments),
             (Manner::Behind, 1.0, free && has_moments && can_lag),
+            (
+                Manner::Story,
+                by_size(0.4, 1.2),
+                self.can_tell() && stress.has(Kind::Kill),
+            ),
             (Manner::Blind, blind, faulty),
             (Manner::Routine, routine, free && stress.has_routine()),
             (Manner::Contention, contention, calm && !is_urgent),
@@ -640,6 +681,14 @@ impl Swarm {
             .map(|(it, weight, _)| (it.saved().to_owned(), *weight));
         let at = deck.share(Manner::setting(stress.nodes), named);
         at.map_or(Manner::Contention, |at| all[at].0)
+    }
+}
+
+fn setups(crashes: bool, replicates: bool) -> &'static str {
+    match (crashes, replicates) {
+        (true, _) => CRASHES_SETUP,
+        (_, true) => REPLICATION_SETUP,
+        _ => SETUP,
     }
 }
 
@@ -657,13 +706,18 @@ fn what(config: &Config, nodes: usize, manner: Manner, faults: &str) -> String {
     let mut parts = vec![
         config.case_name(),
         format!("{nodes} node{}", if nodes == 1 { "" } else { "s" }),
-        config.run.rate.to_string(),
     ];
+    parts.extend(
+        (!matches!(config.schedule, Schedule::Story(_))).then(|| config.run.rate.to_string()),
+    );
+    parts.extend(config.pace().map(|pace| format!("pace {pace}")));
     let tiny = config.target.options.get("tiny");
     parts.extend(tiny.filter(|it| name(it) == "true").map(|_| "tiny".into()));
     parts.push(match manner {
         Manner::Search => format!("{faults} at moments"),
         Manner::Behind => format!("{faults} while a follower catches up"),
+        Manner::Story => format!("{faults} in a story"),
+        Manner::Replication => format!("{faults} in episodes"),
         Manner::Blind => faults.to_owned(),
         Manner::Routine => format!("{faults} in turn"),
         Manner::Contention if matches!(config.schedule, Schedule::Sweep(_)) => {
@@ -717,6 +771,7 @@ mod tests {
                 fail_fast: false,
             },
             crashes_are_due: true,
+            replication_is_due: false,
             is_urgent: false,
         }
     }

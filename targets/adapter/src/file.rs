@@ -22,7 +22,7 @@ use std::{
     time::Duration,
 };
 
-use kit::{Release, Software};
+use kit::{Release, Software, Timers};
 use serde::{Deserialize, Deserializer, de};
 use serde_json::{Value, json};
 use serde_yaml::Mapping;
@@ -68,6 +68,7 @@ pub struct AdapterFile {
 /// The parts of a file that do not depend on the options, or that are not yet filled in.
 #[derive(Debug)]
 struct Written {
+    timers: Option<Timers>,
     options: Options,
     ops: serde_yaml::Value,
     stdio: serde_yaml::Value,
@@ -146,6 +147,8 @@ struct Section {
     #[serde(default)]
     tiny: BTreeMap<String, TinySection>,
     #[serde(default)]
+    timers: Mapping,
+    #[serde(default)]
     chores: BTreeMap<String, ChoreSection>,
     membership: Option<MembershipSection>,
     move_leader: Option<Script>,
@@ -170,6 +173,7 @@ impl Section {
             ("release", self.release.is_some()),
             ("settings", !self.settings.is_empty()),
             ("tiny", !self.tiny.is_empty()),
+            ("timers", !self.timers.is_empty()),
             ("chores", !self.chores.is_empty()),
             ("membership", self.membership.is_some()),
             ("primary.command", by_command),
@@ -260,7 +264,13 @@ impl AdapterFile {
                 "workload: there is no {name:?}; `schism list workloads` shows all"
             ))
         };
+        if !said.timers.is_empty() && said.options.get(Timers::OPTION.0).is_some() {
+            return Err(
+                "an adapter with `timers` has the option `pace`; choose another name".to_owned(),
+            );
+        }
         let written = Written {
+            timers: release::timers(said.timers).map_err(|why| format!("timers: {why}"))?,
             workload: said.workload.map(named).transpose()?,
             options: said.options,
             ops: calls.ops,
@@ -300,12 +310,31 @@ impl AdapterFile {
         file.with(&Mapping::new())
     }
 
+    /// Returns the timers of the server, if the file names any.
+    pub fn timers(&self) -> Option<Timers> {
+        self.written.timers
+    }
+
     /// Returns the adapter with these options: its own, and those of [`kit::Deployment`]. The others have their defaults.
     pub fn with(&self, chosen: &Mapping) -> Result<Self, String> {
         let (mut file, written) = (self.clone(), &self.written);
         let mut settings = written.settings.clone();
         if let (Some(software), Some(launch)) = (written.software, &self.launch) {
-            let release = release::chosen(software, launch, chosen)?;
+            let mut release = release::chosen(software, launch, chosen)?;
+            if let Some(timers) = &written.timers {
+                settings.extend(
+                    timers
+                        .settings
+                        .iter()
+                        .map(|it| (it.0.to_owned(), it.1.to_owned())),
+                );
+                release = release.paced(
+                    timers,
+                    chosen
+                        .get(Timers::OPTION.0)
+                        .map_or(Some(1), serde_yaml::Value::as_u64),
+                )?;
+            }
             settings.extend(release.settings().clone());
             if !(settings.is_empty() && software.tiny.is_empty() || launch.has("settings")) {
                 return Err("settings would have no effect, because nothing in `launch` uses them; add a loop such as \

@@ -85,6 +85,17 @@ pub(crate) fn settings(said: Mapping) -> Result<BTreeMap<String, String>, String
     deployment("settings", said.into()).map(|read| read.settings)
 }
 
+/// Reads the key `timers`.
+pub(crate) fn timers(said: Mapping) -> Result<Option<kit::Timers>, String> {
+    const FASTEST: u32 = 4;
+    let all = Vec::from_iter(
+        settings(said)?
+            .iter()
+            .map(|(name, value)| (kept(name), kept(value))),
+    );
+    Ok((!all.is_empty()).then(|| kit::Timers::settings(FASTEST, all.leak())))
+}
+
 /// Describes the server of the adapter `name`.
 pub(crate) fn software(
     name: &str,

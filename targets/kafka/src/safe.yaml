@@ -3,4 +3,5 @@
 - nodes: [1, 3]
   options: { acks: [all], transactions: [false, true] }
   without: [lose-unsynced]
+  one_power_loss: true
   since: { queue: "4.2", consumers: "4.2" }

@@ -25,3 +25,16 @@
     upsert: [usual, on-conflict, ignore, merge]
   workloads: [predicates, list-append]
   weight: 4
+- nodes: [1]
+  options:
+    isolation: [repeatable-read]
+    snapshot_isolation: [true]
+    generated_keys: [false, true]
+    new_tables: [false, true]
+    foreign_keys: [false, true]
+    subtransactions: [false, true]
+    plan: [auto, index, bitmap, sequential]
+    locking: [none, share, update]
+    upsert: [usual, on-conflict, ignore, merge]
+  workloads: [predicates, list-append]
+  weight: 2

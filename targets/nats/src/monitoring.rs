@@ -33,14 +33,29 @@ impl Report {
         leader_of(&self.0["meta_cluster"])
     }
 
+    fn streams(&self) -> impl Iterator<Item = &Value> {
+        let accounts = self.0["account_details"].as_array().into_iter().flatten();
+        accounts.flat_map(|account| account["stream_detail"].as_array().into_iter().flatten())
+    }
+
+    /// Returns the name of the clients' stream, after whether it is only the probe, and its leader as far as this server knows. Unlike the
+    /// stream's own information, that needs no majority.
+    pub(crate) fn stream_leader(&self) -> Option<((bool, String), Option<String>)> {
+        let each = self.streams().filter_map(|stream| {
+            let name = stream["name"].as_str()?.to_owned();
+            Some((
+                (name.ends_with(crate::streams::PROBE), name),
+                leader_of(&stream["cluster"]).ok(),
+            ))
+        });
+        each.min()
+    }
+
     /// Returns a digest of each stream. NATS has no hash of the contents. But the leader gives each message its time, so replicas
     /// with the same last sequence number must agree on that message's time, and on the number and size of the messages.
     ///
     /// Work queues are left out, because an acknowledgement removes a message without changing the last sequence number.
     pub(crate) fn digests(&self, node: &Node) -> Vec<Digest> {
-        let accounts = self.0["account_details"].as_array().into_iter().flatten();
-        let streams =
-            accounts.flat_map(|account| account["stream_detail"].as_array().into_iter().flatten());
         let digest = |stream: &Value| {
             let state = &stream["state"];
             let last = state["last_seq"].as_u64().filter(|last| *last > 0)?;
@@ -55,7 +70,9 @@ impl Report {
                 ),
             })
         };
-        let streams = streams.filter(|stream| stream["config"]["retention"] == "limits");
+        let streams = self
+            .streams()
+            .filter(|stream| stream["config"]["retention"] == "limits");
         streams.filter_map(digest).collect()
     }
 }

@@ -20,6 +20,20 @@ pub struct Product;
 
 impl kit::Product for Product {
     const SAFE: &'static str = include_str!("safe.yaml");
+    const TIMERS: Option<kit::Timers> = Some(kit::Timers::variables(
+        20,
+        &[
+            "/server.minElectionTimeout",
+            "/server.maxElectionTimeout",
+            "/server.minCampaignTimeout",
+            "/server.maxCampaignTimeout",
+            "/server.hbInterval",
+            "/server.lostQuorumInterval",
+            "/server.lostQuorumCheck",
+            "/server.lostQuorumSignal",
+            "/server.routeConnectDelay",
+        ],
+    ));
     type Options = Options;
     const NAME: &'static str = "nats";
     const ABOUT: &'static str = "NATS with JetStream in any release from 2.9 on, alone or as a cluster, over SSH; or servers that are already running: --at HOST:PORT";

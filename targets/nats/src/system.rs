@@ -326,6 +326,20 @@ impl Primaries for Nats {
         if self.nodes.len() == 1 {
             return Ok(self.nodes.clone());
         }
+        if self.group() == Group::Stream {
+            let said = kit::ask_all(&self.nodes, ANSWER, async |node| {
+                Report::of(&self.monitor, node).await
+            });
+            let said = Vec::from_iter(
+                said.into_iter()
+                    .filter_map(|(node, it)| Some((node, it.ok()?.stream_leader()?))),
+            );
+            let used = said.iter().map(|(_, it)| &it.0).min();
+            let leaders = said.iter().filter(|(node, (stream, leader))| {
+                Some(stream) == used && leader.as_ref() == Some(&node.name)
+            });
+            return Ok(leaders.map(|it| it.0.clone()).collect());
+        }
         let ask = async |node: &Node| match self.group() {
             Group::Metadata => Report::of(&self.monitor, node).await?.leader(),
             group => health::leader(&self.access.open(node).await?, group == Group::Consumer).await,

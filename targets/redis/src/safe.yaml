@@ -5,8 +5,11 @@
   weight: 6
 - nodes: [3]
   options: { topology: [cluster], streams: [false, true] }
-# Replication is asynchronous, so any fault that can replace the primary may lose writes.
+# `FAILOVER` loses nothing.
 - nodes: [3]
   options: { topology: [sentinel] }
-  only: [maintenance]
-  weight: 0.5
+  only: [maintenance, move-leader]
+# Replication is asynchronous, so these faults may lose writes, which a caveat explains. They excuse no crash, and no replica that differs.
+- nodes: [3, 5]
+  options: { topology: [sentinel] }
+  only: [maintenance, partition, kill, pause]

@@ -24,7 +24,7 @@ type Settings = BTreeMap<String, String>;
 /// Only the user `super` may change the members. Its password is `schism`.
 pub(crate) fn text(nodes: &[Node], data: &str, settings: &Settings) -> String {
     let mut text = format!(
-        "tickTime=1000\ninitLimit=10\nsyncLimit=2\ndataDir={data}\nclientPort={CLIENT_PORT}\nmaxClientCnxns=0\n\
+        "tickTime=1000\ninitLimit=10\nsyncLimit=2\nmaxSessionTimeout=20000\ndataDir={data}\nclientPort={CLIENT_PORT}\nmaxClientCnxns=0\n\
          admin.enableServer=false\nelectionPortBindRetry=0\n4lw.commands.whitelist=srvr,hash,conf\n"
     );
     // A single server needs no `server.N` lines: without them, it runs standalone.

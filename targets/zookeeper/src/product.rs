@@ -35,6 +35,7 @@ impl Default for Options {
 
 impl kit::Product for Product {
     const SAFE: &'static str = include_str!("safe.yaml");
+    const TIMERS: Option<kit::Timers> = Some(kit::Timers::settings(8, &[("tickTime", "1000")]));
     type Options = Options;
     const NAME: &'static str = "zookeeper";
     const ABOUT: &'static str =

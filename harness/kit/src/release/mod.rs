@@ -12,6 +12,7 @@
 
 mod deployment;
 mod fetch;
+mod pace;
 mod place;
 mod software;
 mod version;
@@ -34,6 +35,7 @@ use self::{
 pub use self::{
     deployment::Deployment,
     fetch::FetchError,
+    pace::Timers,
     software::{Software, Source, Tiny, Way},
     version::Version,
 };
@@ -81,6 +83,8 @@ pub struct Release {
     second: Option<Choice>,
     settings: BTreeMap<String, String>,
     padding: crate::Padding,
+    /// The variables of the program that are divided, and their divisor.
+    hastened: Option<(&'static [&'static str], u64)>,
     /// Whether the images are started by their entry points, and so need not have the files of [`Software`].
     has_entry_point: bool,
     /// The unpacked images, by their sources.
@@ -139,9 +143,56 @@ impl Release {
             settings: tiny.chain(chosen.settings).collect(),
             padding: crate::Padding(chosen.padding),
             has_entry_point: false,
+            hastened: None,
             images: Arc::default(),
             learnt: Arc::default(),
         })
+    }
+
+    /// Returns the release with its timers divided by `pace`. A timer that the user has set is divided, too.
+    pub fn paced(mut self, timers: &Timers, pace: Option<u64>) -> Result<Self, String> {
+        let pace = pace
+            .filter(|it| (1..=100).contains(it))
+            .ok_or("pace: it must be a whole number from 1 to 100")?;
+        if pace == 1 {
+            return Ok(self);
+        }
+        for (name, usual) in timers.settings {
+            let value = self
+                .settings
+                .entry((*name).to_owned())
+                .or_insert_with(|| (*usual).to_owned());
+            let wrong = format!(
+                "pace: {name}={value} cannot be divided by {pace}; write a whole number in a smaller unit"
+            );
+            *value = pace::divided(value, pace).ok_or(wrong)?;
+        }
+        if !timers.variables.is_empty() {
+            if !self.choices().all(|it| matches!(it, Choice::Version(_))) {
+                return Err("pace: it needs a release that schism has built; add --set target.version=latest".to_owned());
+            }
+            self.hastened = Some((timers.variables, pace));
+        }
+        Ok(self)
+    }
+
+    /// Fetches a release. Returns its version, and the name of the folder that has it at this pace.
+    fn fetched(&self, asked: &str, fetcher: &Fetcher<'_>) -> Result<(Version, String), FetchError> {
+        let version = fetcher.get(asked)?;
+        let (folder, program) = (fetcher.folder(&version), self.software.files.first());
+        let Some(((variables, pace), program)) = self.hastened.zip(program) else {
+            return Ok((version, folder));
+        };
+        let copy = format!("pace-{pace}-{folder}");
+        let (from, to) = (
+            fetcher.cache.join(folder).join("bin").join(program),
+            fetcher.cache.join(&copy),
+        );
+        if !to.join(program).exists() {
+            pace::hasten(&from, &to, variables, pace)
+                .map_err(|e| FetchError::Refused(format!("pace: {e}")))?;
+        }
+        Ok((version, copy))
     }
 
     /// Returns the release for a server that is started by the entry point of its image.
@@ -199,7 +250,7 @@ impl Release {
         for (option, choice) in ["version", "upgrade_to"].into_iter().zip(self.choices()) {
             match choice {
                 Choice::Version(asked) => {
-                    _ = exact.insert(option, self.fetcher(progress).get(asked)?)
+                    _ = exact.insert(option, self.fetched(asked, &self.fetcher(progress))?.0)
                 }
                 Choice::Image(source) => _ = self.placement(source, option, progress)?,
                 Choice::Usual | Choice::Folder(_) => {}
@@ -375,10 +426,9 @@ impl Release {
             ),
             Choice::Version(asked) => {
                 let fetcher = self.fetcher(&|_| true);
-                let version = fetcher
-                    .get(asked)
+                let (_, folder) = self
+                    .fetched(asked, &fetcher)
                     .map_err(|e| self.error(&here, e.to_string()))?;
-                let folder = fetcher.folder(&version);
                 let kept = format!("{KEPT}/{folder}");
                 (fetcher.cache.join(folder), kept.clone(), kept)
             }

@@ -233,9 +233,24 @@ pub enum Remark {
     Data(Data),
     /// After this end at a start, schism went on to the next start.
     Retried(ProcessExit),
+    /// More about the [`Standstill`] of an episode.
+    Stalled(Stalled),
     /// Any other line.
     #[serde(other)]
     Other,
+}
+
+/// The circumstances in which an episode has demanded progress in vain.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Stalled {
+    /// The state of the links in words, unless all worked.
+    pub links: Option<String>,
+    /// The node that did not follow, if the others took writes.
+    pub behind: Option<String>,
+    /// Whether all was well once the faults had ended. They were then the cause, and not the machine.
+    pub is_cured: bool,
 }
 
 /// Everything in `health.jsonl`.
@@ -251,6 +266,8 @@ pub struct Health {
     standstill: Option<Standstill>,
     digests: Option<Digests>,
     data: Option<Data>,
+    /// The circumstances of a standstill.
+    pub stalled: Stalled,
     retried: Vec<ProcessExit>,
 }
 
@@ -263,6 +280,7 @@ impl Health {
             match remark {
                 Remark::Data(data) => health.data = Some(data),
                 Remark::Retried(exit) => health.retried.push(exit),
+                Remark::Stalled(it) => health.stalled = it,
                 Remark::Other => {}
             }
         }

@@ -6,7 +6,7 @@ use history::Nanos;
 use reports::number::list;
 
 use super::{
-    Excuses, Recovery, Standstill, Unwell, Writes,
+    Excuses, Recovery, Stalled, Standstill, Unwell, Writes,
     excuses::Why,
     finding,
     nodes::{Outcome, UNPROVEN},
@@ -137,12 +137,26 @@ impl Outcome {
         let Standstill { absent, writes } = standstill;
         let present = Vec::from_iter(writes.nodes.iter().map(|it| it.seen.node.clone()));
         let (present, waited) = (list(&present), writes.until.since(writes.from).as_secs());
-        let what = format!("no write succeeded on {present} within {waited} s");
+        let Stalled {
+            links,
+            behind,
+            is_cured,
+        } = &excuses.health.stalled;
+        let lack = behind
+            .as_ref()
+            .map_or("no write succeeded".to_owned(), |it| {
+                format!("{it} did not catch up with the writes")
+            });
+        let what = format!("{lack} on {present} within {waited} s");
         let mut each = writes.nodes.iter().map(|it| &it.seen);
         let may_be_down = each.any(|it| excuses.for_outage(it, writes.until).is_some());
-        let first = writes.nodes.iter().max_by_key(|it| it.refused);
+        let first = writes
+            .nodes
+            .iter()
+            .max_by_key(|it| (Some(&it.seen.node) == behind.as_ref(), it.refused));
         let is_majority = writes.nodes.len() > absent.len() && !may_be_down;
-        let Some(first) = first.filter(|it| it.refused > 0 && is_majority) else {
+        let Some(first) = first.filter(|it| (it.refused > 0 || behind.is_some()) && is_majority)
+        else {
             let remedy =
                 "demand a write only of a healthy majority, and with a workload that sends one";
             return self.doubt(UNPROVEN, what, remedy);
@@ -160,15 +174,31 @@ impl Outcome {
         let Unwell {
             node, answer, said, ..
         } = &first.seen;
+        let links = String::from_iter(
+            links
+                .iter()
+                .map(|it| format!(" The network's fault was “{it}”.")),
+        );
+        let cure = if *is_cured {
+            " It recovered as soon as that had ended."
+        } else {
+            ""
+        };
+        let answer =
+            String::from_iter((!answer.is_empty()).then(|| format!(" {node} said: “{answer}”.")));
         let explanation = format!(
-            "{system} ran on {present}, which could reach each other{others}. Yet no write succeeded within {waited} s, although it \
-             may take only {} s to recover. {node} said: “{answer}”. {}",
+            "{system} ran on {present}, which could reach each other{others}. Yet {lack} within {waited} s, although it \
+             may take only {} s to recover.{links}{cure}{answer} {}",
             excuses.terms.recovers_within.as_secs_f64(),
             said.sentence()
         );
         self.findings.push(finding(
             (NO_RECOVERY, "recoverable"),
-            format!("{who} takes no writes"),
+            behind
+                .as_ref()
+                .map_or(format!("{who} takes no writes"), |it| {
+                    format!("{it} stays behind although it can reach the others")
+                }),
             explanation,
             (writes.from, writes.until),
         ));

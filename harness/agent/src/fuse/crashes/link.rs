@@ -101,14 +101,14 @@ pub(super) enum Request {
 #[derive(Serialize, Deserialize)]
 pub(super) struct Archive(#[serde(with = "super::bytes")] pub(super) Arc<[u8]>);
 
-pub(super) fn send(stream: &mut TcpStream, value: &impl Serialize) -> io::Result<()> {
+pub(crate) fn send(stream: &mut TcpStream, value: &impl Serialize) -> io::Result<()> {
     let mut frame = postcard::to_extend(value, vec![0; 8]).map_err(io::Error::other)?;
     let length = frame.len() as u64 - 8;
     frame[..8].copy_from_slice(&length.to_le_bytes());
     stream.write_all(&frame)
 }
 
-pub(super) fn receive<T: DeserializeOwned>(stream: &mut TcpStream) -> io::Result<T> {
+pub(crate) fn receive<T: DeserializeOwned>(stream: &mut TcpStream) -> io::Result<T> {
     let (mut length, mut bytes) = ([0; 8], Vec::new());
     stream.read_exact(&mut length)?;
     stream

@@ -20,11 +20,14 @@ mod trace;
 mod tree;
 
 pub(super) use self::recorder::{Recorder, Tap};
-pub(crate) use self::resident::main;
 pub use self::{
     link::{Filling, Life, Link, Server},
     states::{Recording, State, Ways},
     trace::{Trace, instant},
+};
+pub(crate) use self::{
+    link::{receive, send},
+    resident::main,
 };
 
 /// Serializes bytes at once, and not as a list of numbers.

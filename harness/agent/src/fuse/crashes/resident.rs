@@ -2,30 +2,24 @@
 //! shell scripts of each step, which take longer than many servers need to start.
 
 use std::{
-    collections::HashMap,
     ffi::{CString, OsString},
     fs::{self, DirBuilder, File},
-    io::{self, Write as _},
+    io,
     net::TcpStream,
     os::unix::{
         fs::{DirBuilderExt as _, MetadataExt as _},
         process::CommandExt as _,
     },
     path::Path,
-    process::{Command, ExitCode, Stdio},
+    process::{Command, ExitCode},
     sync::{Arc, mpsc},
     time::{Duration, Instant},
 };
 
-use files::ProcStat;
 use rustix::{
-    event::{PollFd, PollFlags, Timespec, poll},
     fs::Mode,
     mount::{MountFlags, UnmountFlags, mount, unmount},
-    process::{
-        Pid, PidfdFlags, Resource, Rlimit, Signal, getrlimit, pidfd_open, pidfd_send_signal,
-        setrlimit, umask,
-    },
+    process::{Resource, Rlimit, Signal, getrlimit, setrlimit, umask},
     time::ClockId,
 };
 
@@ -44,13 +38,9 @@ use crate::{
         remains::pack,
         state::{State, Terms},
     },
+    resident::daemon,
 };
 
-/// The time that a killed process may take to end.
-const DYING: Timespec = Timespec {
-    tv_sec: 30,
-    tv_nsec: 0,
-};
 /// The shortest and the longest pause between two attempts to connect to a server that starts.
 const KNOCKS: (Duration, Duration) = (Duration::from_micros(500), Duration::from_millis(10));
 /// The nanoseconds of a tick in `/proc`. Linux has 100 a second on all common machines.
@@ -207,30 +197,12 @@ impl Resident {
             ..
         } = &self.server;
         let (program, args) = argv.split_first().ok_or(io::ErrorKind::InvalidInput)?;
-        let mut log = File::options().append(true).create(true).open(log)?;
-        writeln!(log, "=== schism starts {program}")?;
         let mut command = Command::new(program);
         command.args(args).current_dir(directory).process_group(0);
-        command
-            .stdin(Stdio::null())
-            .stdout(log.try_clone()?)
-            .stderr(log);
-        let starved = control::starved();
         umask(Mode::from_raw_mode(0o022));
-        let child = command.spawn();
+        let told = daemon::spawn(&mut command, program, log, pid_file);
         umask(Mode::empty());
-        let mut child = child?;
-        let began = ProcStat::read(child.id())?.started;
-        let mut notes = File::create(pid_file)?;
-        writeln!(notes, "{} {began}", child.id())?;
-        let (tell, told) = mpsc::channel();
-        std::thread::spawn(move || {
-            let status = child.wait().map(|it| control::ending(it, starved));
-            let status = status.unwrap_or_default();
-            // After a kill, nobody asks.
-            let _ = (writeln!(notes, "{status}"), tell.send(status));
-        });
-        (self.started, self.ending) = (Some((Instant::now(), told)), None);
+        (self.started, self.ending) = (Some((Instant::now(), told?)), None);
         Ok(())
     }
 
@@ -268,49 +240,17 @@ impl Resident {
         Ok((ticks.ok_or(io::ErrorKind::InvalidData)? * TICK).saturating_sub(suspended))
     }
 
-    /// Stops all processes first, so that none sees another die.
+    /// Kills all processes except for the node's first one, sshd, and this one. Stops them first, so that none sees another die.
     fn kill(&mut self) -> io::Result<()> {
-        let mut stopped = HashMap::new();
-        loop {
-            let known = stopped.len();
-            for pid in others()? {
-                // A process may end at any time.
-                if !stopped.contains_key(&pid)
-                    && let Ok(process) = pidfd_open(pid, PidfdFlags::empty())
-                {
-                    let _ = pidfd_send_signal(&process, Signal::STOP);
-                    stopped.insert(pid, process);
-                }
-            }
-            if stopped.len() == known {
-                break;
-            }
-        }
-        stopped
-            .values()
-            .for_each(|it| _ = pidfd_send_signal(it, Signal::KILL));
-        for process in stopped.values() {
-            if poll(&mut [PollFd::new(process, PollFlags::IN)], Some(&DYING))? == 0 {
-                return Err(io::Error::other("a process still runs after SIGKILL"));
-            }
-        }
+        let others = daemon::gather(Signal::STOP, |id, _| {
+            let name = fs::read_to_string(format!("/proc/{id}/comm"));
+            id != 1
+                && id.cast_unsigned() != std::process::id()
+                && name.is_ok_and(|it| !it.starts_with("sshd"))
+        });
         (self.started, self.ending) = (None, None);
-        match fs::remove_file(&self.server.pid_file) {
-            Err(e) if e.kind() != io::ErrorKind::NotFound => Err(e),
-            _ => Ok(()),
-        }
+        daemon::end(&others?, &self.server.pid_file)
     }
-}
-
-/// Returns the processes of the node, except for its first one, sshd, and this one.
-fn others() -> io::Result<Vec<Pid>> {
-    let each = fs::read_dir("/proc")?.flatten().filter_map(|entry| {
-        let pid: i32 = entry.file_name().to_str()?.parse().ok()?;
-        let name = fs::read_to_string(entry.path().join("comm")).ok()?;
-        let is_spared = pid == 1 || pid as u32 == std::process::id() || name.starts_with("sshd");
-        Pid::from_raw(pid).filter(|_| !is_spared)
-    });
-    Ok(each.collect())
 }
 
 /// Replaces what a directory has. With `record`, mounts the simulated disk over it.

@@ -1,0 +1,267 @@
+//! The calls of an episode. Another thread says which node gets a write or a read, and no call waits for an earlier one.
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use generator::{Boxed, Context, Generator, Next, Workers};
+use history::{Codec, Event, Index, Moment, Nanos, Outcome, Process, Reason};
+
+/// The nanoseconds between two looks for orders, and between two calls of the steady load.
+const LOOK: u64 = 1_000_000;
+const STEADY: u64 = 20_000_000;
+
+/// The number of the workload's last reads that stand for its data.
+const RECENT: usize = 2;
+
+/// The number of the workload's calls among which one of the wanted kind is looked for.
+const DRAWS: usize = 32;
+
+/// What a node is sent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Errand {
+    /// A write.
+    Write,
+    /// A write, unless it would take one of the last quarter of the node's clients.
+    Burst,
+    /// The workload's last reads.
+    Reads,
+    /// The workload's next call, unless a quarter of the node's clients already wait.
+    Steady,
+}
+
+/// What a node has done with the calls since [`Helm::listen`].
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Replies {
+    /// Whether a write has succeeded.
+    pub has_written: bool,
+    /// Whether a read has succeeded.
+    pub has_read: bool,
+    /// The number of calls that have failed.
+    pub refused: u32,
+    /// The last error.
+    pub refusal: String,
+}
+
+/// The handle with which the calls are steered.
+#[derive(Debug, Clone)]
+pub struct Helm(Arc<Mutex<Orders>>);
+
+#[derive(Debug, Default)]
+struct Orders {
+    due: VecDeque<(usize, Errand)>,
+    loaded: VecDeque<usize>,
+    replies: Vec<Replies>,
+    /// The workers whose open calls count for the replies, and whether each is a write.
+    open: Vec<(usize, bool)>,
+    is_over: bool,
+}
+
+impl Helm {
+    /// Returns the helm for so many nodes. Worker `i` must talk to node `i` modulo their number.
+    pub fn new(nodes: usize) -> Self {
+        let replies = vec![Replies::default(); nodes];
+        Self(Arc::new(Mutex::new(Orders {
+            replies,
+            ..Orders::default()
+        })))
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Orders> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Orders a call. It is left out if no client of the node is free.
+    pub fn send(&self, node: usize, errand: Errand) {
+        self.lock().due.push_back((node, errand));
+    }
+
+    /// Returns whether all orders were handed to clients.
+    pub fn has_sent(&self) -> bool {
+        self.lock().due.is_empty()
+    }
+
+    /// Says which nodes get a steady load.
+    pub fn load(&self, nodes: Vec<usize>) {
+        let loaded = &mut self.lock().loaded;
+        if loaded.len() != nodes.len() || !nodes.iter().all(|it| loaded.contains(it)) {
+            *loaded = nodes.into();
+        }
+    }
+
+    /// Forgets the replies so far, and those to calls that are open.
+    pub fn listen(&self) {
+        let mut orders = self.lock();
+        orders.open.clear();
+        orders.replies.fill(Replies::default());
+    }
+
+    /// Returns the replies of a node.
+    pub fn replies(&self, node: usize) -> Replies {
+        self.lock().replies[node].clone()
+    }
+
+    /// Ends the calls.
+    pub fn end(&self) {
+        self.lock().is_over = true;
+    }
+}
+
+/// The generator that obeys a helm.
+pub(crate) struct Steered<O: Codec> {
+    helm: Helm,
+    calls: Boxed<O>,
+    /// Tells the reads, if they can be left out and repeated. Otherwise, the calls come as the workload makes them.
+    is_read: Option<fn(&O::Call) -> bool>,
+    changes: fn(&O::Call) -> bool,
+    recent: VecDeque<O::Call>,
+    /// The reads that are to be repeated, with their nodes.
+    again: Vec<(usize, O::Call)>,
+    /// The workers that repeat a read. The workload does not hear of it.
+    repeating: Workers,
+    next_steady: Nanos,
+}
+
+impl<O: Codec> Steered<O> {
+    pub(crate) fn new(
+        helm: Helm,
+        calls: Boxed<O>,
+        is_read: Option<fn(&O::Call) -> bool>,
+        changes: fn(&O::Call) -> bool,
+    ) -> Self {
+        let (recent, again, next_steady) = Default::default();
+        Self {
+            helm,
+            calls,
+            is_read,
+            changes,
+            recent,
+            again,
+            repeating: Workers::NONE,
+            next_steady,
+        }
+    }
+
+    /// Returns the workload's next call for an errand. The workload is told that those before it have failed.
+    fn draw(&mut self, cx: &Context, errand: Errand) -> Option<Next<O::Call>> {
+        for _ in 0..DRAWS {
+            let Next::Call(call, on) = self.calls.next(cx) else {
+                return None;
+            };
+            // The first clients are the likeliest to have a connection.
+            let worker = on.and(&cx.free).lowest();
+            let Some((worker, is_read)) = worker.zip(self.is_read.map(|is_read| is_read(&call)))
+            else {
+                return Some(Next::Call(
+                    call,
+                    if worker.is_some() {
+                        on.and(&cx.free)
+                    } else {
+                        on
+                    },
+                ));
+            };
+            if is_read {
+                let words = O::describe_call(&call);
+                self.recent.retain(|it| O::describe_call(it) != words);
+                self.recent.push_front(call.clone());
+                self.recent.truncate(RECENT);
+            }
+            if errand == Errand::Steady || is_read == (errand == Errand::Reads) {
+                return Some(Next::Call(call, Workers::one(worker)));
+            }
+            let (process, unsent) = (
+                Process(worker as u32),
+                Outcome::Fail(Reason::new(runner::NO_CONNECTION)),
+            );
+            for moment in [Moment::Invoke(call), Moment::Complete(unsent)] {
+                self.calls.update(
+                    cx,
+                    &Event {
+                        index: Index(0),
+                        time: cx.now,
+                        process,
+                        node: None,
+                        moment,
+                    },
+                );
+            }
+        }
+        None
+    }
+}
+
+impl<O: Codec> Generator<O> for Steered<O> {
+    fn next(&mut self, cx: &Context) -> Next<O::Call> {
+        let helm = self.helm.clone();
+        let mut orders = helm.lock();
+        if orders.is_over {
+            return Next::Done;
+        }
+        if let Some(node) = orders.loaded.pop_front_if(|_| cx.now >= self.next_steady) {
+            self.next_steady = Nanos(cx.now.0 + STEADY);
+            orders.loaded.push_back(node);
+            orders.due.push_back((node, Errand::Steady));
+        }
+        let nodes = orders.replies.len();
+        let free_of = |node| {
+            let mut own = Workers::NONE;
+            (node..cx.concurrency)
+                .step_by(nodes)
+                .for_each(|it| own.insert(it));
+            own.and(&cx.free)
+        };
+        loop {
+            while let Some((node, read)) = self.again.pop() {
+                if let Some(worker) = free_of(node).lowest() {
+                    self.repeating.insert(worker);
+                    return Next::Call(read, Workers::one(worker));
+                }
+            }
+            let Some((node, errand)) = orders.due.pop_front() else {
+                return Next::NotBefore(Nanos(cx.now.0 + LOOK));
+            };
+            let (free, each) = (free_of(node), cx.concurrency / nodes);
+            let spared = match errand {
+                Errand::Burst => each / 4,
+                Errand::Steady => each * 3 / 4,
+                Errand::Write | Errand::Reads => 0,
+            };
+            if errand == Errand::Reads && !self.recent.is_empty() {
+                self.again
+                    .extend(self.recent.iter().rev().map(|it| (node, it.clone())));
+            } else if free.len() > spared
+                && let Some(call) = self.draw(&Context { free, ..*cx }, errand)
+            {
+                return call;
+            }
+        }
+    }
+
+    fn update(&mut self, cx: &Context, event: &Event<O>) {
+        let (worker, mut orders) = (cx.worker(event.process), self.helm.lock());
+        if !self.repeating.contains(worker) {
+            self.calls.update(cx, event);
+        }
+        let outcome = match &event.moment {
+            Moment::Invoke(call) => return orders.open.push((worker, (self.changes)(call))),
+            Moment::Complete(outcome) => outcome,
+        };
+        self.repeating.remove(worker);
+        let Some((_, is_write)) = orders.open.extract_if(.., |it| it.0 == worker).next() else {
+            return;
+        };
+        let node = worker % orders.replies.len();
+        let replies = &mut orders.replies[node];
+        match outcome {
+            Outcome::Ok(_) if is_write => replies.has_written = true,
+            Outcome::Ok(_) => replies.has_read = true,
+            Outcome::Fail(why) | Outcome::Info(why) => {
+                (replies.refused, replies.refusal) = (replies.refused + 1, why.to_string())
+            }
+        }
+    }
+}

@@ -1,0 +1,427 @@
+//! Carries out the steps of a story in episodes. Unlike the [`Teller`](super::Teller), it lets nothing settle between them. Calls are the
+//! work of its caller.
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::Arc,
+    thread::JoinHandle,
+    time::{Duration, Instant},
+};
+
+use history::{Outcome, fault::FaultId};
+use rand::{RngExt as _, SeedableRng as _};
+use rand_pcg::Pcg64;
+
+use super::{
+    Role, Step, Story, Told, Verb,
+    network::{Network, between, heal},
+    step::ALL,
+    tactics::Tactician,
+};
+use crate::{
+    Faults, Injector, Order, Switch,
+    inject::at_once,
+    switch::{Link, Rule},
+};
+
+/// The time between two looks at something that is awaited.
+pub(super) const BEAT: Duration = Duration::from_micros(500);
+
+/// The failover time until one is measured, and the shortest that is believed.
+const FAILOVER: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(100));
+
+/// The time for which a server that was started may not yet take part in an election.
+const STARTING: Duration = Duration::from_secs(3);
+
+/// A story in episodes that is in progress.
+pub struct Director<'a> {
+    pub(super) injector: &'a Arc<Injector>,
+    faults: &'a Faults,
+    is_over: &'a (dyn Fn() -> bool + Sync),
+    pub(super) network: Network<'a>,
+    tactician: Option<Tactician>,
+    due: VecDeque<Step>,
+    /// The name under which the steps mean each node.
+    parts: Vec<String>,
+    pub(super) leader: Option<usize>,
+    /// The leader, if the system itself has named it during this step.
+    pub(super) reported: Option<usize>,
+    /// The faults on nodes, by the word of the verb that ends each, and its node.
+    lasting: BTreeMap<(&'static str, usize), FaultId>,
+    /// The work of operators, which goes on beside the next steps.
+    works: Vec<JoinHandle<Result<(), String>>>,
+    started: Option<Instant>,
+    failovers: Vec<Duration>,
+    rng: Pcg64,
+}
+
+impl<'a> Director<'a> {
+    /// Begins a story. Fails with a message for the user if it cannot be told on these nodes.
+    pub fn new(
+        (injector, switch): (&'a Arc<Injector>, Option<Switch>),
+        (story, faults, seed): (&Story, &'a Faults, u64),
+        is_over: &'a (dyn Fn() -> bool + Sync),
+    ) -> Result<Self, String> {
+        let network = Network::new(injector, switch);
+        let (tactician, due) = match story {
+            Story::Written(steps) => (None, steps.clone().into()),
+            Story::Drawn(walk) => {
+                let means = (
+                    faults.kinds(),
+                    super::chores(injector, faults),
+                    network.switch.is_some(),
+                );
+                (
+                    Some(Tactician::new(walk, network.names.clone(), means, seed)?),
+                    VecDeque::new(),
+                )
+            }
+        };
+        for step in &due {
+            let mut names = step
+                .node
+                .iter()
+                .chain(&step.others)
+                .flat_map(|it| it.split('+'));
+            if let Some(name) =
+                names.find(|name| *name != ALL && !network.names.iter().any(|it| it == name))
+            {
+                return Err(format!(
+                    "the step `{step}` names {name:?}, which is no node of this cluster"
+                ));
+            }
+        }
+        let (leader, reported, lasting, works, started, failovers) = Default::default();
+        let (parts, rng) = (network.names.clone(), Pcg64::seed_from_u64(seed));
+        Ok(Self {
+            injector,
+            faults,
+            is_over,
+            network,
+            tactician,
+            due,
+            parts,
+            leader,
+            reported,
+            lasting,
+            works,
+            started,
+            failovers,
+            rng,
+        })
+    }
+
+    /// Returns the next step. A further episode is drawn only if there is `time` for it.
+    pub fn step(&mut self, time: bool) -> Option<Step> {
+        if let Some(tactician) = self
+            .tactician
+            .as_mut()
+            .filter(|_| time && self.due.is_empty())
+        {
+            self.due = tactician.episode().into();
+        }
+        self.due.pop_front()
+    }
+
+    /// Returns the usual time of a failover, which steps call `T`.
+    pub fn failover(&self) -> Duration {
+        let middle = self
+            .failovers
+            .get(self.failovers.len().saturating_sub(1) / 2);
+        middle.map_or(FAILOVER.0, |time| FAILOVER.1.max(*time))
+    }
+
+    /// Takes note of the time of a failover.
+    pub fn measured(&mut self, time: Duration) {
+        self.failovers.push(time);
+        self.failovers.sort();
+    }
+
+    /// Returns how much longer servers that were just started may need.
+    pub fn restart_time(&self) -> Duration {
+        self.started
+            .map_or(Duration::ZERO, |it| STARTING.saturating_sub(it.elapsed()))
+    }
+
+    /// Returns the positions of the nodes whose servers were neither ended nor paused.
+    pub fn running(&self) -> Vec<usize> {
+        let runs = |at: &usize| {
+            [Verb::Start, Verb::Resume]
+                .iter()
+                .all(|it| !self.lasting.contains_key(&(it.word(), *at)))
+        };
+        (0..self.parts.len()).filter(runs).collect()
+    }
+
+    /// Returns the most of these nodes that run and hear each other.
+    pub fn connected(&self, nodes: &[usize]) -> Vec<usize> {
+        let (mut groups, running) = (self.network.groups(), self.running());
+        groups
+            .iter_mut()
+            .for_each(|it| it.retain(|at| nodes.contains(at) && running.contains(at)));
+        groups.into_iter().max_by_key(Vec::len).unwrap_or_default()
+    }
+
+    /// Returns the state of the links in words, unless all work.
+    pub fn links(&self) -> Option<String> {
+        self.network.words()
+    }
+
+    pub(super) fn goes_on(&self, until: Instant) -> bool {
+        Instant::now() < until && !(self.is_over)()
+    }
+
+    pub(super) fn sleep(&self, time: Duration) {
+        let until = Instant::now() + time;
+        while self.goes_on(until) {
+            std::thread::sleep(
+                until
+                    .saturating_duration_since(Instant::now())
+                    .min(BEAT * 20),
+            );
+        }
+    }
+
+    pub(super) fn draw(&mut self) -> u64 {
+        self.rng.random()
+    }
+
+    /// Returns the positions of the nodes that play these parts. Without names, they are all.
+    fn playing(&self, names: Option<&str>) -> Vec<usize> {
+        let is_meant = |at: &usize| {
+            names.is_none_or(|it| it.split('+').any(|it| it == ALL || it == self.parts[*at]))
+        };
+        (0..self.parts.len()).filter(is_meant).collect()
+    }
+
+    /// Lets a node play the part with this name from now on.
+    fn cast(&mut self, at: usize, name: Option<&str>) -> Vec<usize> {
+        if let Some(other) = self.parts.iter().position(|it| Some(it.as_str()) == name) {
+            self.parts.swap(at, other);
+        }
+        vec![at]
+    }
+
+    /// Returns the nodes of a step, which may first have to be found.
+    fn nodes(&mut self, step: &Step, others: &[usize]) -> Result<Vec<usize>, String> {
+        let (name, role) = (step.node.as_deref(), step.role);
+        let mut named = self.playing(name);
+        if step.verb == Verb::Elect {
+            let leader = self.elect(others)?;
+            return Ok(self.cast(leader, name));
+        }
+        let begins = matches!(step.verb, Verb::Episode(_));
+        if !begins && role.is_none() {
+            return Ok(named);
+        }
+        if begins {
+            self.parts.clone_from(&self.network.names);
+        }
+        self.network.filter()?;
+        let leader = self.find_leader(&self.running());
+        named.extend(self.running());
+        let follower = named
+            .into_iter()
+            .find(|at| *at != leader && role == Some(Role::Follower));
+        Ok(self.cast(follower.unwrap_or(leader), name))
+    }
+
+    /// Carries out a step, except for its calls. Returns it with the positions of its nodes, or an error if the state of a node is in doubt.
+    pub fn act(&mut self, mut step: Step) -> Result<(Told, Vec<usize>), String> {
+        let at = self.injector.now();
+        let mut others = self.playing(step.others.as_deref());
+        let nodes = self.nodes(&step, &others)?;
+        let spell = |nodes: &[usize]| match nodes.len() == self.parts.len() && nodes.len() > 1 {
+            true => ALL.to_owned(),
+            false => self.network.named(nodes).join("+"),
+        };
+        let is_named = step.node.is_some()
+            || step.role.is_some()
+            || matches!(step.verb, Verb::Episode(_) | Verb::Elect);
+        (step.node, step.others) = (
+            is_named.then(|| spell(&nodes)),
+            step.others.map(|_| spell(&others)),
+        );
+        if step.others.is_none() && nodes.len() < self.parts.len() {
+            others.retain(|at| !nodes.contains(at));
+        }
+        let mut links = between(&nodes, &others);
+        if !step.is_one_way {
+            links.extend(between(&others, &nodes));
+            links.sort_unstable();
+            links.dedup();
+        }
+        let fault = self
+            .carry_out(&step, &nodes, &links)
+            .map_err(|why| format!("`{step}` failed: {why}"))?;
+        let leader = self
+            .reported
+            .take()
+            .map(|at| self.network.names[at].clone());
+        Ok((
+            Told {
+                at,
+                step,
+                fault,
+                calls: Vec::new(),
+                leader,
+            },
+            nodes,
+        ))
+    }
+
+    fn carry_out(
+        &mut self,
+        step: &Step,
+        nodes: &[usize],
+        links: &[Link],
+    ) -> Result<Option<FaultId>, String> {
+        // Only the first cut tells how long a failover takes.
+        let leader = self.leader.filter(|_| self.links().is_none());
+        if !matches!(step.verb, Verb::Hold | Verb::Cut | Verb::Heal) && !step.needs_switch() {
+            self.network.filter()?;
+        }
+        match &step.verb {
+            _ if step.needs_switch() => self.switch(step, nodes, links),
+            Verb::Hold => self.network.set(links, Rule::Hold, leader),
+            Verb::Cut => self.network.set(links, Rule::Cut, leader),
+            Verb::Heal if step.node.is_none() => self.network.heal(),
+            Verb::Heal => self.network.set(links, Rule::Open, None),
+            Verb::Wait(time) => self.sleep(time.of(self.failover())),
+            Verb::Settle => self.heal_all()?,
+            Verb::Start | Verb::Resume | Verb::Restore => self.end(&step.verb, nodes)?,
+            Verb::Stop | Verb::Kill | Verb::Power => return self.begin(step, nodes, &Verb::Start),
+            Verb::Pause => return self.begin(step, nodes, &Verb::Resume),
+            Verb::Clock(_) | Verb::Stall => return self.begin(step, nodes, &Verb::Restore),
+            Verb::Chore(_) | Verb::Replace | Verb::Lead => return Ok(self.work(step)),
+            _ => {}
+        }
+        Ok(None)
+    }
+
+    /// Carries out a step that only a switch can do.
+    fn switch(&mut self, step: &Step, nodes: &[usize], links: &[Link]) {
+        let (Some(switch), time) = (self.network.switch.clone(), self.failover()) else {
+            return;
+        };
+        let ends = Vec::from_iter(
+            (0..self.parts.len()).filter(|at| links.iter().any(|it| it.0 == *at || it.1 == *at)),
+        );
+        match step.verb {
+            Verb::Release(pieces) => switch.lock().set(links, None, pieces),
+            Verb::Sent(mut left) => {
+                let (links, until) = (between(nodes, &self.playing(None)), Instant::now() + time);
+                self.network.set(&links, Rule::Hold, None);
+                while left > 0 && self.goes_on(until) {
+                    let oldest = switch.lock().oldest(&links);
+                    oldest.map_or_else(
+                        || std::thread::sleep(BEAT),
+                        |(number, link)| switch.lock().drain(link, number),
+                    );
+                    left -= u32::from(oldest.is_some());
+                }
+            }
+            Verb::Trickle(lasting) => {
+                let (until, gap) = (
+                    Instant::now() + lasting.of(time),
+                    time / self.rng.random_range(5..20),
+                );
+                self.network.set(&between(nodes, nodes), Rule::Hold, None);
+                while self.goes_on(until) {
+                    let awake = Vec::from_iter(nodes.iter().copied().filter(|_| self.rng.random()));
+                    between(nodes, &awake)
+                        .into_iter()
+                        .for_each(|link| switch.lock().drain(link, u64::MAX));
+                    self.sleep(gap);
+                }
+            }
+            Verb::Reset => {
+                let told = switch.lock().reset(links, step.is_busiest);
+                if told > 0 {
+                    self.network.note_reset(step.to_string(), &ends, told);
+                }
+            }
+            Verb::Strand if switch.lock().strand(links, step.is_busiest) > 0 => {
+                self.network.note_single(step.to_string(), ends)
+            }
+            Verb::Hold if switch.lock().hold_busiest(links) > 0 => {
+                self.network.note_single(step.to_string(), ends)
+            }
+            _ => {}
+        }
+    }
+
+    /// Injects the fault of a step on each of these nodes. It lasts until the verb `end`.
+    fn begin(
+        &mut self,
+        step: &Step,
+        nodes: &[usize],
+        end: &Verb,
+    ) -> Result<Option<FaultId>, String> {
+        let (injector, seed, running) = (self.injector, self.draw(), self.running());
+        let free = nodes.iter().filter(|at| {
+            !self.lasting.contains_key(&(end.word(), **at))
+                && (*end == Verb::Restore || running.contains(at))
+        });
+        let each = Vec::from_iter(free.filter_map(|at| {
+            let alone = Step {
+                node: Some(self.network.names[*at].clone()),
+                ..step.clone()
+            };
+            Some((*at, self.network.number(), alone.fault(self.faults)?))
+        }));
+        let outcomes = at_once(&each, |(_, fault, spec)| {
+            injector.carry_out(&Order::Inject {
+                fault: *fault,
+                spec: spec.clone(),
+                seed,
+            })
+        });
+        for ((at, fault, _), outcome) in each.iter().zip(outcomes) {
+            match outcome {
+                Outcome::Ok(_) => _ = self.lasting.insert((end.word(), *at), *fault),
+                Outcome::Fail(_) | Outcome::Info(_) => heal(injector, *fault)?,
+            }
+        }
+        Ok(each.first().map(|it| it.1))
+    }
+
+    fn end(&mut self, verb: &Verb, nodes: &[usize]) -> Result<(), String> {
+        let faults = Vec::from_iter(
+            nodes
+                .iter()
+                .filter_map(|at| self.lasting.remove(&(verb.word(), *at))),
+        );
+        if *verb == Verb::Start && !faults.is_empty() {
+            self.started = Some(Instant::now());
+        }
+        let injector = self.injector;
+        at_once(&faults, |fault| heal(injector, *fault))
+            .into_iter()
+            .collect()
+    }
+
+    /// Begins the work of an operator.
+    fn work(&mut self, step: &Step) -> Option<FaultId> {
+        let (spec, injector) = (step.fault(self.faults)?, Arc::clone(self.injector));
+        let (fault, seed) = (self.network.number(), self.draw());
+        self.works.push(std::thread::spawn(move || {
+            injector.carry_out(&Order::Inject { fault, spec, seed });
+            heal(&injector, fault)
+        }));
+        Some(fault)
+    }
+
+    /// Ends all faults, and waits for the operators.
+    pub fn heal_all(&mut self) -> Result<(), String> {
+        self.network.heal();
+        let mut results = vec![self.network.filter()];
+        results.extend(
+            [Verb::Resume, Verb::Restore, Verb::Start]
+                .map(|verb| self.end(&verb, &self.playing(None))),
+        );
+        let works = self.works.drain(..).map(JoinHandle::join);
+        results.extend(works.map(|it| it.unwrap_or_else(|panic| std::panic::resume_unwind(panic))));
+        results.into_iter().collect()
+    }
+}

@@ -1,0 +1,159 @@
+//! Finds the leader, and stops a new one before it has sent anything.
+
+use std::{
+    sync::{Arc, mpsc},
+    time::{Duration, Instant},
+};
+
+use super::{
+    director::{BEAT, Director},
+    network::between,
+};
+use crate::switch::Rule;
+
+/// The number of failover times for which an election is awaited.
+const PATIENCE: u32 = 4;
+
+impl Director<'_> {
+    /// Asks which nodes claim to lead. The answer may take long, because a node is paused or has no majority.
+    fn ask(&self) -> Option<mpsc::Receiver<Vec<usize>>> {
+        let (cluster, system) = self.injector.subject();
+        system.primaries()?;
+        let (cluster, system, (tell, told)) =
+            (cluster.clone(), Arc::clone(system), mpsc::channel());
+        self.injector.aside(move || {
+            let said = system
+                .primaries()
+                .and_then(|it| it.primaries(&cluster).ok());
+            let place =
+                |node: &control::Node| cluster.nodes().iter().position(|it| it.name == node.name);
+            let _ = tell.send(said.iter().flatten().filter_map(place).collect());
+        });
+        Some(told)
+    }
+
+    /// Finds the leader among these nodes.
+    pub(super) fn find_leader(&mut self, among: &[usize]) -> usize {
+        let until = Instant::now() + self.failover() * PATIENCE;
+        while let Some(told) = self.ask().filter(|_| self.goes_on(until)) {
+            let mut said = told
+                .recv_timeout(self.failover() * PATIENCE)
+                .unwrap_or_default();
+            said.retain(|at| among.contains(at));
+            // Of several, the last one that was known has probably been replaced.
+            if let Some(leader) = said.into_iter().min_by_key(|at| Some(*at) == self.leader) {
+                return self.crown(leader, true);
+            }
+            self.sleep(self.failover() / 10);
+        }
+        self.infer(among, self.failover() / 2)
+    }
+
+    /// Takes for the leader the node that keeps sending to the most others during this time. Chance decides between equals.
+    fn infer(&mut self, among: &[usize], time: Duration) -> usize {
+        let (size, switch) = (self.network.names.len(), self.network.switch.clone());
+        let sent = |from: &usize| {
+            Vec::from_iter((0..size).map(|to| {
+                switch
+                    .as_ref()
+                    .map_or(0, |it| it.lock().pieces((*from, to)))
+            }))
+        };
+        let before = Vec::from_iter(among.iter().map(sent));
+        self.sleep(time);
+        let reach = |at: &usize, before: &Vec<u64>| {
+            sent(at)
+                .iter()
+                .zip(before)
+                .map(|(now, then)| (now - then).isqrt())
+                .sum::<u64>()
+        };
+        let each = among
+            .iter()
+            .zip(&before)
+            .map(|(at, before)| (reach(at, before), self.draw(), *at));
+        let leader = each.max().map_or(0, |it| it.2);
+        self.crown(leader, false)
+    }
+
+    fn crown(&mut self, leader: usize, is_reported: bool) -> usize {
+        (self.leader, self.reported) = (Some(leader), is_reported.then_some(leader));
+        leader
+    }
+
+    /// Connects a group until one of its nodes newly leads, and returns that node. What it sends from then on is held.
+    pub(super) fn elect(&mut self, group: &[usize]) -> Result<usize, String> {
+        let links = between(group, group);
+        let found = self.await_leader(group)?;
+        let leader = match found {
+            Some(leader) => self.crown(leader, true),
+            None => {
+                self.network.set(&links, Rule::Open, None);
+                let is_asked = self.injector.subject().1.primaries().is_some();
+                self.sleep(self.failover() * u32::from(!is_asked));
+                self.infer(group, self.failover() / 2)
+            }
+        };
+        let (held, open): (Vec<_>, Vec<_>) = links
+            .iter()
+            .partition(|link| link.0 == leader && self.network.switch.is_some());
+        self.network.set(&held, Rule::Hold, None);
+        self.network.set(&open, Rule::Open, None);
+        Ok(leader)
+    }
+
+    /// Lets a piece pass only after the system has said that the group has no new leader, so that no race decides what a new one
+    /// gets out. If that answer takes so long that it would spoil the election, the pieces pass without it.
+    fn await_leader(&mut self, group: &[usize]) -> Result<Option<usize>, String> {
+        let (links, switch, time) = (
+            between(group, group),
+            self.network.switch.clone(),
+            self.failover(),
+        );
+        let mut old = self
+            .ask()
+            .and_then(|it| it.recv_timeout(time / 4).ok())
+            .unwrap_or_default();
+        switch
+            .iter()
+            .for_each(|it| it.lock().set(&links, Some(Rule::Hold), 0));
+        self.network.note(&links, Rule::Open, None);
+        self.network.filter()?;
+        let pass = |until| {
+            switch
+                .iter()
+                .for_each(|it| links.iter().for_each(|link| it.lock().drain(*link, until)))
+        };
+        let (began, restarts) = (Instant::now(), self.restart_time());
+        let until = began + time * PATIENCE + restarts;
+        while self.goes_on(until) {
+            let quiet = Instant::now() + time / 4;
+            while self.goes_on(quiet)
+                && switch
+                    .as_ref()
+                    .is_none_or(|it| it.lock().oldest(&links).is_none())
+            {
+                std::thread::sleep(BEAT);
+            }
+            let sent = switch.as_ref().map_or(0, |it| it.lock().arrived);
+            let Some(told) = self.ask() else {
+                break;
+            };
+            let mut said = told.recv_timeout(time / 8);
+            while said == Err(mpsc::RecvTimeoutError::Timeout) && self.goes_on(until) {
+                pass(u64::MAX);
+                said = told.recv_timeout(BEAT);
+            }
+            let mut said = said.unwrap_or_default();
+            said.retain(|at| group.contains(at));
+            // A claim that outlasts an election is true.
+            let is_new = |at: &&usize| !old.contains(at) || began.elapsed() > time * 2;
+            if let Some(leader) = said.iter().find(is_new) {
+                return Ok(Some(*leader));
+            }
+            old = said;
+            pass(sent);
+        }
+        Ok(None)
+    }
+}

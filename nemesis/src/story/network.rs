@@ -1,0 +1,256 @@
+//! The links of a story in episodes. Each of their states is recorded as a partition. With a switch, the servers' own packets verify it.
+//! Without one, the packet filters cut the nodes into groups.
+
+use std::{
+    collections::BTreeMap,
+    sync::atomic::{AtomicU32, Ordering},
+};
+
+use history::{
+    Nanos, Outcome,
+    fault::{FaultEvent, FaultId, FaultStep, LEADER, ONE_WAY},
+};
+
+use crate::{
+    FaultSpec, Injector, Kind, Order, Switch,
+    faults::Links,
+    switch::{Link, Rule},
+};
+
+pub(super) struct Network<'a> {
+    injector: &'a Injector,
+    pub(super) switch: Option<Switch>,
+    pub(super) names: Vec<String>,
+    /// The number of the next fault of any kind.
+    next: AtomicU32,
+    /// The links that are not open.
+    rules: BTreeMap<Link, Rule>,
+    /// What was done to single connections, in words, and the nodes at their ends.
+    singles: Vec<(String, Vec<usize>)>,
+    /// The record of the present state, and the switch's count of stopped packets at its beginning.
+    record: Option<(FaultEvent, u64)>,
+    /// The groups that packet filters cut off.
+    filtered: BTreeMap<Vec<usize>, FaultId>,
+}
+
+/// Returns the links from some nodes to others.
+pub(super) fn between(from: &[usize], to: &[usize]) -> Vec<Link> {
+    let all = from.iter().flat_map(|a| to.iter().map(move |b| (*a, *b)));
+    all.filter(|(a, b)| a != b).collect()
+}
+
+impl<'a> Network<'a> {
+    pub(super) fn new(injector: &'a Injector, switch: Option<Switch>) -> Self {
+        let names = injector
+            .subject()
+            .0
+            .nodes()
+            .iter()
+            .map(|it| it.name.clone())
+            .collect();
+        let (next, rules, singles, record, filtered) = Default::default();
+        Self {
+            injector,
+            switch,
+            names,
+            next,
+            rules,
+            singles,
+            record,
+            filtered,
+        }
+    }
+
+    pub(super) fn number(&self) -> FaultId {
+        FaultId(self.next.fetch_add(1, Ordering::Relaxed))
+    }
+
+    pub(super) fn named(&self, nodes: &[usize]) -> Vec<String> {
+        nodes.iter().map(|at| self.names[*at].clone()).collect()
+    }
+
+    /// Gives links a rule. `leader` is known to lead.
+    pub(super) fn set(&mut self, links: &[Link], rule: Rule, leader: Option<usize>) {
+        self.switch
+            .iter()
+            .for_each(|it| it.lock().set(links, Some(rule), 0));
+        self.note(links, rule, leader);
+    }
+
+    /// Records a rule, and leaves the switch to the caller.
+    pub(super) fn note(&mut self, links: &[Link], rule: Rule, leader: Option<usize>) {
+        let before = self.rules.clone();
+        self.rules.extend(links.iter().map(|link| (*link, rule)));
+        self.rules.retain(|_, rule| *rule != Rule::Open);
+        if self.rules != before {
+            self.renew(leader);
+        }
+    }
+
+    /// Records something that lasts on single connections of these nodes.
+    pub(super) fn note_single(&mut self, what: String, nodes: Vec<usize>) {
+        self.singles.push((what, nodes));
+        self.renew(None);
+    }
+
+    /// Records that so many ends of connections were reset.
+    pub(super) fn note_reset(&self, what: String, nodes: &[usize], ends: usize) {
+        let event = self.event(what, nodes, &[]);
+        self.injector.record(
+            event,
+            format!("{ends} ends of the servers' connections got a reset"),
+        );
+    }
+
+    pub(super) fn heal(&mut self) {
+        self.switch.iter().for_each(|it| it.lock().heal());
+        self.rules.clear();
+        self.singles.clear();
+        self.renew(None);
+    }
+
+    /// Returns the present state in words, unless all links work.
+    pub(super) fn words(&self) -> Option<String> {
+        self.describe(None).map(|(what, ..)| what)
+    }
+
+    /// Returns the largest groups in which all nodes hear each other.
+    pub(super) fn groups(&self) -> Vec<Vec<usize>> {
+        Links::keeping(self.names.len(), |a, b| !self.rules.contains_key(&(a, b))).groups()
+    }
+
+    /// Returns the words for the present state, the nodes that it hits, and its sides.
+    fn describe(&self, leader: Option<usize>) -> Option<(String, Vec<usize>, Vec<Vec<usize>>)> {
+        let mut parts = Vec::from_iter(self.singles.iter().map(|it| it.0.clone()));
+        if self.rules.is_empty() {
+            let is_hit = |at: &usize| self.singles.iter().any(|it| it.1.contains(at));
+            return (!parts.is_empty()).then(|| {
+                (
+                    parts.join(", "),
+                    (0..self.names.len()).filter(is_hit).collect(),
+                    Vec::new(),
+                )
+            });
+        }
+        let (groups, size) = (self.groups(), self.names.len());
+        let most = groups
+            .iter()
+            .filter(|it| 2 * it.len() > size)
+            .max_by_key(|it| it.len());
+        let hit = Vec::from_iter((0..size).filter(|at| most.is_none_or(|it| !it.contains(at))));
+        let braces = |nodes: &Vec<usize>| {
+            let leads = leader.is_some_and(|at| nodes.contains(&at) && hit.contains(&at));
+            format!(
+                "{{{}}}{}",
+                self.named(nodes).join(" "),
+                if leads { LEADER } else { "" }
+            )
+        };
+        let shape = if self
+            .rules
+            .keys()
+            .all(|(a, b)| self.rules.contains_key(&(*b, *a)))
+        {
+            Vec::from_iter(groups.iter().map(braces)).join(" | ")
+        } else {
+            let mut senders: BTreeMap<Vec<usize>, Vec<usize>> = BTreeMap::new();
+            for from in 0..size {
+                let deaf =
+                    Vec::from_iter((0..size).filter(|to| self.rules.contains_key(&(from, *to))));
+                senders.entry(deaf).or_default().push(from);
+            }
+            senders.remove(&Vec::new());
+            let each = senders.iter().map(|(to, from)| {
+                format!("what {} sends does not reach {}", braces(from), braces(to))
+            });
+            format!("{ONE_WAY}{}", Vec::from_iter(each).join("; "))
+        };
+        parts.insert(0, shape);
+        parts.extend(
+            self.rules
+                .values()
+                .any(|it| *it == Rule::Hold)
+                .then(|| "data held".to_owned()),
+        );
+        Some((parts.join(", "), hit, groups))
+    }
+
+    fn event(&self, what: String, nodes: &[usize], sides: &[Vec<usize>]) -> FaultEvent {
+        let now: Nanos = self.injector.now();
+        FaultEvent {
+            time: now,
+            until: now,
+            fault: self.number(),
+            step: FaultStep::Inject,
+            ok: true,
+            kind: Kind::Partition.to_string(),
+            what,
+            nodes: self.named(nodes),
+            sides: sides.iter().map(|side| self.named(side)).collect(),
+            detail: String::new(),
+        }
+    }
+
+    /// Ends the record of the last state, and begins that of the present one. A state that has met no packet was no fault.
+    fn renew(&mut self, leader: Option<usize>) {
+        let Some(stopped) = self.switch.as_ref().map(|it| it.lock().stopped) else {
+            return;
+        };
+        match self.record.take() {
+            Some((event, before)) if stopped > before => {
+                self.injector.record(
+                    event,
+                    format!("it stopped {} of the servers' packets", stopped - before),
+                );
+            }
+            Some((event, _)) if *self.next.get_mut() == event.fault.0 + 1 => {
+                *self.next.get_mut() -= 1
+            }
+            _ => {}
+        }
+        self.record = self
+            .describe(leader)
+            .map(|(what, nodes, sides)| (self.event(what, &nodes, &sides), stopped));
+    }
+
+    /// Brings the packet filters up to date, if there is no switch. All nodes but the largest group are cut off in both directions.
+    pub(super) fn filter(&mut self) -> Result<(), String> {
+        if self.switch.is_some() {
+            return Ok(());
+        }
+        let (mut groups, mut placed) = (self.groups(), Vec::new());
+        groups.sort_by_key(|it| std::cmp::Reverse(it.len()));
+        for group in &mut groups {
+            group.retain(|at| !placed.contains(at));
+            placed.extend_from_slice(group);
+        }
+        let apart = Vec::from_iter(groups.into_iter().skip(1).filter(|it| !it.is_empty()));
+        for group in &apart {
+            if !self.filtered.contains_key(group) {
+                let (fault, spec) = (
+                    self.number(),
+                    FaultSpec::of(Kind::Partition).aimed([self.named(group).join("+")]),
+                );
+                self.injector.carry_out(&Order::Inject {
+                    fault,
+                    spec,
+                    seed: 0,
+                });
+                self.filtered.insert(group.clone(), fault);
+            }
+        }
+        let injector = self.injector;
+        let mut ended = self
+            .filtered
+            .extract_if(.., |group, _| !apart.contains(group));
+        ended.try_for_each(|(_, fault)| heal(injector, fault))
+    }
+}
+
+/// Heals a fault, or says why it may still be in force.
+pub(super) fn heal(injector: &Injector, fault: FaultId) -> Result<(), String> {
+    match injector.carry_out(&Order::Heal { fault }) {
+        Outcome::Ok(_) => Ok(()),
+        Outcome::Fail(why) | Outcome::Info(why) => Err(why.to_string()),
+    }
+}

@@ -1,0 +1,40 @@
+//! Counts the episodes and the changes of leader in the record of a story.
+
+use std::{collections::BTreeMap, fmt};
+
+use super::{Told, Verb};
+
+/// What a story in episodes has done.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Tally {
+    /// The number of episodes with each name.
+    pub episodes: BTreeMap<String, u64>,
+    /// How often the system has named another leader than before.
+    pub changes: u64,
+    leader: Option<String>,
+}
+
+impl Tally {
+    /// Counts the next step.
+    pub fn add(&mut self, told: &Told) {
+        if let Verb::Episode(name) = &told.step.verb {
+            *self.episodes.entry(name.clone()).or_default() += 1;
+        }
+        if let Some(leader) = &told.leader {
+            self.changes += u64::from(
+                self.leader
+                    .replace(leader.clone())
+                    .is_some_and(|it| it != *leader),
+            );
+        }
+    }
+}
+
+impl fmt::Display for Tally {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.episodes
+            .iter()
+            .try_for_each(|(name, count)| write!(f, "{name} × {count}, "))?;
+        write!(f, "{} changes of leader", self.changes)
+    }
+}

@@ -1,0 +1,327 @@
+//! A switch between the nodes of a lab. It delays and drops packets, and resets connections as a firewall does. It reads no data and
+//! acknowledges none, so TLS makes no difference, and the timers of TCP work as on any network.
+//!
+//! A *piece* is a packet with data that was not sent before. That is mostly one write of a server.
+
+mod frame;
+#[cfg(test)]
+mod tests;
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use self::frame::{ACK, Cargo, FIN, RST, SYN, Segment, is_after};
+
+/// The number of bytes that a link holds. Further packets are lost.
+const ROOM: usize = 32 << 20;
+
+/// The positions of a sender and a receiver.
+pub(crate) type Link = (usize, usize);
+
+/// One direction of a connection: its link and its ports.
+type Way = (Link, [u16; 2]);
+
+/// What a link does.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Rule {
+    #[default]
+    Open,
+    /// Data waits. Handshakes and bare acknowledgements pass, so the other direction works.
+    Hold,
+    /// All packets are lost.
+    Cut,
+}
+
+/// The switch. Its copies share their state.
+#[derive(Clone)]
+pub struct Switch(Arc<Mutex<Fabric>>);
+
+type Deliver = Box<dyn Fn(usize, &[u8]) + Send>;
+
+pub(crate) struct Fabric {
+    deliver: Deliver,
+    lanes: BTreeMap<Link, Lane>,
+    flows: BTreeMap<Way, Flow>,
+    /// The number of packets that have arrived.
+    pub(crate) arrived: u64,
+    /// The number of the servers' packets that were held or dropped.
+    pub(crate) stopped: u64,
+}
+
+/// The state of a link.
+#[derive(Default)]
+struct Lane {
+    rule: Rule,
+    /// The number of pieces that may pass although they are held.
+    credit: u32,
+    /// The number of pieces that were sent.
+    pieces: u64,
+    waiting: VecDeque<Packet>,
+    bytes: usize,
+}
+
+/// The state of one direction of a connection.
+#[derive(Default)]
+struct Flow {
+    last: Segment,
+    /// The end of the data that was sent and not dropped.
+    end: u32,
+    /// The end of the data that was delivered.
+    delivered: Option<u32>,
+    /// The number of its packets that wait.
+    waiting: usize,
+    /// The number of bytes since the last healing.
+    bytes: u64,
+    is_held: bool,
+    is_stranded: bool,
+    /// Whether its sender was told that the connection is gone.
+    is_reset: bool,
+    is_closed: bool,
+}
+
+struct Packet {
+    number: u64,
+    segment: Option<Segment>,
+    is_piece: bool,
+    frame: Vec<u8>,
+}
+
+fn back(((from, to), [own, other]): Way) -> Way {
+    ((to, from), [other, own])
+}
+
+impl Switch {
+    /// Returns a switch whose links are open. It calls `deliver` with the position of a node, and a frame for it.
+    pub fn new(deliver: impl Fn(usize, &[u8]) + Send + 'static) -> Self {
+        let (lanes, flows) = Default::default();
+        Self(Arc::new(Mutex::new(Fabric {
+            deliver: Box::new(deliver),
+            lanes,
+            flows,
+            arrived: 0,
+            stopped: 0,
+        })))
+    }
+
+    /// Takes a frame that one node has sent to another: a `virtio_net_hdr`, and then Ethernet.
+    pub fn take(&self, from: usize, to: usize, frame: &[u8]) {
+        self.lock().take((from, to), frame);
+    }
+
+    pub(crate) fn lock(&self) -> MutexGuard<'_, Fabric> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Fabric {
+    fn take(&mut self, link: Link, frame: &[u8]) {
+        let lane = self.lanes.entry(link).or_default();
+        let segment = match frame::read(frame) {
+            Cargo::Notice if lane.rule == Rule::Cut => return,
+            Cargo::Local | Cargo::Notice => return (self.deliver)(link.1, frame),
+            Cargo::Datagram => None,
+            Cargo::Tcp(segment) => Some(segment),
+        };
+        self.arrived += 1;
+        let (mut is_piece, mut waits) = (true, lane.rule == Rule::Hold);
+        let mut is_lost = lane.rule == Rule::Cut;
+        if let Some(it) = segment {
+            let new = || Flow {
+                end: it.seq,
+                ..Flow::default()
+            };
+            let flow = self.flows.entry((link, it.ports)).or_insert_with(new);
+            if it.flags & SYN != 0 && flow.waiting == 0 {
+                *flow = new();
+            }
+            if flow.is_reset {
+                if it.flags & RST == 0 {
+                    (self.deliver)(link.0, &it.refusal().frame());
+                }
+                return;
+            }
+            let (is_new, closes) = (is_after(it.end(), flow.end), it.flags & (FIN | RST) != 0);
+            is_piece = is_new && it.length > 0;
+            waits = flow.is_stranded
+                || (waits || flow.is_held) && (it.length > 0 || closes && flow.waiting > 0);
+            // What is sent again already waits.
+            is_lost |= waits && (it.length > 0 && !is_new && flow.waiting > 0 || lane.bytes > ROOM);
+            (flow.last, flow.is_closed) = (it, flow.is_closed || closes);
+            flow.bytes += u64::from(it.length);
+            if !is_lost {
+                flow.waiting += usize::from(waits);
+                flow.end = if is_piece { it.end() } else { flow.end };
+            }
+        } else {
+            is_lost |= waits && lane.bytes > ROOM;
+        }
+        lane.pieces += u64::from(is_piece);
+        self.stopped += u64::from(is_lost || waits);
+        if is_lost {
+            return;
+        }
+        if !waits {
+            return self.pass(link, segment, frame);
+        }
+        lane.bytes += frame.len();
+        lane.waiting.push_back(Packet {
+            number: self.arrived,
+            segment,
+            is_piece,
+            frame: frame.to_vec(),
+        });
+        if lane.credit > 0 {
+            self.drain(link, 0);
+        }
+    }
+
+    fn pass(&mut self, link: Link, segment: Option<Segment>, frame: &[u8]) {
+        if let Some(it) = segment.filter(|it| it.end() != it.seq)
+            && let Some(flow) = self.flows.get_mut(&(link, it.ports))
+        {
+            flow.delivered = Some(it.end());
+        }
+        (self.deliver)(link.1, frame);
+    }
+
+    /// Delivers what need not wait on a link, and the held packets up to the number `until`.
+    pub(crate) fn drain(&mut self, link: Link, until: u64) {
+        let mut lane = self.lanes.remove(&link).unwrap_or_default();
+        let mut is_first = true;
+        for packet in std::mem::take(&mut lane.waiting) {
+            let flow = packet
+                .segment
+                .and_then(|it| self.flows.get_mut(&(link, it.ports)));
+            let is_stuck = lane.rule == Rule::Cut || flow.as_ref().is_some_and(|it| it.is_stranded);
+            let is_held = (lane.rule == Rule::Hold || flow.as_ref().is_some_and(|it| it.is_held))
+                && packet.number > until;
+            if is_stuck || is_held && lane.credit == 0 && (packet.is_piece || !is_first) {
+                is_first &= is_stuck;
+                lane.waiting.push_back(packet);
+                continue;
+            }
+            flow.into_iter().for_each(|flow| flow.waiting -= 1);
+            lane.credit -= u32::from(is_held && packet.is_piece);
+            lane.bytes -= packet.frame.len();
+            self.pass(link, packet.segment, &packet.frame);
+        }
+        self.lanes.insert(link, lane);
+    }
+
+    /// Gives links a rule, and lets so many pieces pass on each all the same.
+    pub(crate) fn set(&mut self, links: &[Link], rule: Option<Rule>, credit: u32) {
+        if rule == Some(Rule::Open) {
+            let flows = self
+                .flows
+                .iter_mut()
+                .filter(|(way, _)| links.contains(&way.0));
+            flows.for_each(|(_, flow)| flow.is_held = false);
+        }
+        for link in links {
+            let lane = self.lanes.entry(*link).or_default();
+            (lane.rule, lane.credit) = (rule.unwrap_or(lane.rule), credit);
+            self.drain(*link, 0);
+        }
+    }
+
+    /// Returns the connections of these links, or only the busiest of each.
+    fn ways(&self, links: &[Link], only_busiest: bool) -> Vec<Way> {
+        let of = |link: &Link| {
+            let all = self.flows.range((*link, [0; 2])..=(*link, [u16::MAX; 2]));
+            let mut all = Vec::from_iter(
+                all.filter(|(_, it)| it.waiting > 0 || !it.is_closed && !it.is_reset),
+            );
+            all.sort_by_key(|(_, it)| std::cmp::Reverse(it.bytes));
+            all.into_iter()
+                .map(|(way, _)| *way)
+                .take(if only_busiest { 1 } else { usize::MAX })
+        };
+        links.iter().flat_map(of).collect()
+    }
+
+    /// Holds the data of the busiest connection of each link. Returns their number.
+    pub(crate) fn hold_busiest(&mut self, links: &[Link]) -> usize {
+        let ways = self.ways(links, true);
+        ways.iter()
+            .for_each(|way| self.flows.entry(*way).or_default().is_held = true);
+        ways.len()
+    }
+
+    /// Holds all packets of present connections, in both directions. Returns how many ends it has found.
+    pub(crate) fn strand(&mut self, links: &[Link], only_busiest: bool) -> usize {
+        let ways = self.ways(links, only_busiest);
+        for way in ways.iter().flat_map(|way| [*way, back(*way)]) {
+            self.flows
+                .entry(way)
+                .and_modify(|flow| flow.is_stranded = true);
+        }
+        ways.len()
+    }
+
+    /// Tells the senders on these links that their connections are gone, and returns how many it has told. What they have sent can
+    /// still arrive, unless the receiver is told, too.
+    pub(crate) fn reset(&mut self, links: &[Link], only_busiest: bool) -> usize {
+        let ways = self.ways(links, only_busiest);
+        for way in &ways {
+            let delivered = self.flows.get(&back(*way)).and_then(|it| it.delivered);
+            let flow = self.flows.entry(*way).or_default();
+            let mut reset = flow.last.refusal();
+            // A reset with another number than the next is challenged (RFC 5961), and the challenge gets the right one.
+            let is_newer = |end: &u32| flow.last.flags & ACK == 0 || is_after(*end, reset.seq);
+            reset.seq = delivered.filter(is_newer).unwrap_or(reset.seq);
+            flow.is_reset = true;
+            (self.deliver)(way.0.0, &reset.frame());
+            let (link, ports) = back(*way);
+            let lane = self.lanes.entry(link).or_default();
+            lane.waiting
+                .retain(|it| it.segment.is_none_or(|it| it.ports != ports));
+            lane.bytes = lane.waiting.iter().map(|it| it.frame.len()).sum();
+            self.flows
+                .entry((link, ports))
+                .and_modify(|flow| flow.waiting = 0);
+        }
+        ways.len()
+    }
+
+    /// Opens all links and connections, and delivers what waits.
+    pub(crate) fn heal(&mut self) {
+        for flow in self.flows.values_mut() {
+            (flow.is_stranded, flow.bytes) = (false, 0);
+        }
+        self.set(
+            &Vec::from_iter(self.lanes.keys().copied()),
+            Some(Rule::Open),
+            0,
+        );
+        self.flows
+            .retain(|_, flow| !flow.is_closed && !flow.is_reset);
+    }
+
+    /// Returns the number and the link of the held piece that has waited longest on these links.
+    pub(crate) fn oldest(&self, links: &[Link]) -> Option<(u64, Link)> {
+        let each = links.iter().filter_map(|link| {
+            let lane = self
+                .lanes
+                .get(link)
+                .filter(|lane| lane.rule == Rule::Hold)?;
+            let is_stranded = |it: Segment| {
+                self.flows
+                    .get(&(*link, it.ports))
+                    .is_some_and(|it| it.is_stranded)
+            };
+            let first = lane
+                .waiting
+                .iter()
+                .find(|it| it.is_piece && !it.segment.is_some_and(is_stranded))?;
+            Some((first.number, *link))
+        });
+        each.min()
+    }
+
+    /// Returns the number of pieces that were sent on a link.
+    pub(crate) fn pieces(&self, link: Link) -> u64 {
+        self.lanes.get(&link).map_or(0, |lane| lane.pieces)
+    }
+}

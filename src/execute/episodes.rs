@@ -1,0 +1,369 @@
+//! Tells a story in episodes: its steps follow each other at once, while the clients wait for the calls of earlier ones.
+
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use history::Nanos;
+use nemesis::{
+    Life, Switch,
+    story::{Director, Story, Tally, Told, Verb},
+};
+use reports::Window;
+use runner::blocking;
+use subject::{
+    clients::AnyClients,
+    exit::Failure,
+    health::{self, Asked, Entry, Remark, Stalled, Standstill, Writes},
+    steered::{Errand, Helm},
+};
+
+use super::{heal::seen, overload::Waits, patience::PATIENCE, stage::Stage};
+use crate::process::bug_report;
+
+/// The time between two looks for an answer.
+const BEAT: Duration = Duration::from_millis(1);
+
+/// The shortest and the longest time after which a call that is not answered gets a successor.
+const AGAIN: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(300));
+
+/// The number of failover times for which progress is awaited that nobody has promised.
+const HOPE: u32 = 6;
+
+/// Tells the story, and returns the time that it took.
+pub(super) async fn play(
+    stage: &Arc<Stage>,
+    story: &Story,
+    clients: &mut dyn AnyClients,
+) -> Result<Window, Failure> {
+    let (helm, from) = (
+        Helm::new(stage.watch.cluster.nodes().len()),
+        stage.watch.clock.now(),
+    );
+    let (own, story, steering) = (Arc::clone(stage), story.clone(), helm.clone());
+    clients.expect_writes();
+    let telling = blocking(move || {
+        let told = bug_report::caught(|| {
+            with_switch(&own, |switch| tell(&own, &story, switch, &steering))
+        });
+        steering.end();
+        told.flatten()
+    });
+    let calling = async {
+        clients
+            .steered(&stage.enough, helm)
+            .await
+            .inspect_err(|_| stage.enough.stop())
+    };
+    let (told, called) = tokio::join!(telling, calling);
+    called?;
+    told.map(|()| Window {
+        from,
+        until: stage.watch.clock.now(),
+    })
+}
+
+/// Leads the packets between the nodes through a switch during `work`, if they are those of the run's own lab.
+fn with_switch(
+    stage: &Stage,
+    work: impl FnOnce(Option<Switch>) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    if !stage.config.has_own_lab() {
+        stage.watch.ui.note(
+            "only a lab of the run's own has a switch. Here, each change of links takes about a second, cuts both directions and loses \
+             data; the steps release, strand, reset, sent and trickle are left out",
+        );
+        return work(None);
+    }
+    let ports = lab::Ports::open(stage.watch.cluster.nodes().len())?;
+    let out = ports.clone();
+    let switch = Switch::new(move |to, frame| out.send(to, frame));
+    let inner = switch.clone();
+    let tap = ports.tap(move |from, to, frame| inner.take(from, to, frame))?;
+    let worked = work(Some(switch));
+    worked.and(tap.close().map_err(Into::into))
+}
+
+fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Result<(), Failure> {
+    let (watch, is_over) = (&stage.watch, || stage.enough.is_stopped());
+    let (began, has_switch) = (Instant::now(), switch.is_some());
+    let director = Director::new(
+        (&stage.injector, switch),
+        (story, &stage.config.faults, stage.seed),
+        &is_over,
+    );
+    let mut scene = Scene {
+        stage,
+        helm,
+        director: director.map_err(Failure::usage)?,
+        is_loaded: false,
+        all_read: false,
+    };
+    let (mut tally, mut written) = (Tally::default(), Ok(()));
+    let mut goes_on = scene.open();
+    while goes_on
+        && written.is_ok()
+        && !is_over()
+        && let Some(step) = scene.director.step(began.elapsed() < stage.time())
+    {
+        if step.needs_switch() && !has_switch {
+            continue;
+        }
+        let acted = scene.director.act(step);
+        let Ok((told, nodes)) = acted.inspect_err(|why| {
+            watch
+                .ui
+                .warn(&format!("the story ends here, because {why}"))
+        }) else {
+            break;
+        };
+        written = watch.dir.append_json(Told::FILE, &told);
+        tally.add(&told);
+        goes_on = scene.call(&told, &nodes);
+    }
+    // The end of the run tries again, and reports what stays.
+    let _ = scene.director.heal_all();
+    let (time, failover) = (
+        began.elapsed().as_secs_f64(),
+        scene.director.failover().as_millis(),
+    );
+    watch.ui.note(&format!(
+        "story: {tally} in {time:.0} s; T was {failover} ms; {} lists the steps",
+        Told::FILE
+    ));
+    Ok(written?)
+}
+
+struct Scene<'a> {
+    stage: &'a Stage,
+    helm: &'a Helm,
+    director: Director<'a>,
+    is_loaded: bool,
+    /// Whether every node answered reads before the first fault.
+    all_read: bool,
+}
+
+/// What keeps nodes from agreeing.
+enum Lack {
+    Write,
+    /// This node answers no read.
+    Read(usize),
+    /// This node stays behind.
+    Data(usize),
+    /// A node has crashed or differs, which the end of the run judges.
+    Health,
+}
+
+impl Scene<'_> {
+    /// Learns how the healthy cluster answers. Returns false if it takes no write.
+    fn open(&mut self) -> bool {
+        let all = self.director.running();
+        let is_ready = self.writes(&all, self.stage.settle);
+        let workload = subject::named(self.stage.config.workload.0)
+            .ok()
+            .and_then(|it| it.workload);
+        self.all_read = workload.is_some_and(|it| it.driven.can_be_read())
+            && self.unread(&all, self.director.failover()).is_none();
+        is_ready
+    }
+
+    /// Makes the calls of a step. Returns false if more steps would only hide what has gone wrong.
+    fn call(&mut self, told: &Told, nodes: &[usize]) -> bool {
+        let (verb, settle, time) = (&told.step.verb, self.stage.settle, self.director.failover());
+        self.is_loaded =
+            (self.is_loaded || *verb == Verb::Load) && !matches!(verb, Verb::Settle | Verb::Agree);
+        self.helm.load(if self.is_loaded {
+            self.director.running()
+        } else {
+            Vec::new()
+        });
+        let began = Instant::now();
+        match *verb {
+            Verb::Send(count) => self.send(&nodes.repeat(count as usize), Errand::Burst),
+            Verb::Read => self.send(nodes, Errand::Reads),
+            Verb::Calls(count) => _ = (0..count).all(|_| self.writes(nodes, time)),
+            Verb::Try => {
+                _ = self.writes(
+                    nodes,
+                    settle.min(time * HOPE + self.director.restart_time()),
+                )
+            }
+            Verb::Measure if self.writes(nodes, settle) => self.director.measured(began.elapsed()),
+            Verb::Write | Verb::Agree => {
+                return self.demand(
+                    told.at,
+                    &self.director.connected(nodes),
+                    *verb == Verb::Agree,
+                );
+            }
+            Verb::Settle => return self.lack(nodes, true, settle).is_none(),
+            _ => {}
+        }
+        true
+    }
+
+    fn send(&self, nodes: &[usize], errand: Errand) {
+        nodes.iter().for_each(|node| self.helm.send(*node, errand));
+        self.insist(self.director.failover(), || {}, || self.helm.has_sent());
+    }
+
+    /// Repeats `ask`, ever more rarely, until `is_done`. Returns false if that takes longer than `within`.
+    fn insist(&self, within: Duration, mut ask: impl FnMut(), is_done: impl Fn() -> bool) -> bool {
+        let (began, mut next) = (Instant::now(), Duration::ZERO);
+        while began.elapsed() < within && !self.stage.enough.is_stopped() {
+            if began.elapsed() >= next {
+                ask();
+                next = began.elapsed() + (next / 6).clamp(AGAIN.0, AGAIN.1);
+            }
+            std::thread::sleep(BEAT);
+            if is_done() {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Returns whether one of these nodes takes a write in time.
+    fn writes(&self, nodes: &[usize], within: Duration) -> bool {
+        self.helm.listen();
+        let mut turns = nodes.iter().cycle();
+        let ask = || {
+            turns
+                .next()
+                .into_iter()
+                .for_each(|node| self.helm.send(*node, Errand::Write))
+        };
+        self.insist(within, ask, || {
+            nodes
+                .iter()
+                .any(|node| self.helm.replies(*node).has_written)
+        })
+    }
+
+    /// Returns one of these nodes that answers no read in time.
+    fn unread(&self, nodes: &[usize], within: Duration) -> Option<usize> {
+        self.helm.listen();
+        let silent = || {
+            nodes
+                .iter()
+                .copied()
+                .filter(|node| !self.helm.replies(*node).has_read)
+        };
+        self.insist(
+            within,
+            || silent().for_each(|node| self.helm.send(node, Errand::Reads)),
+            || silent().next().is_none(),
+        );
+        silent().next()
+    }
+
+    /// Waits for a write. If the nodes must `agree`, also waits for a read on each, and for their digests.
+    fn lack(&self, nodes: &[usize], agree: bool, within: Duration) -> Option<Lack> {
+        let (watch, began) = (&self.stage.watch, Instant::now());
+        if !self.writes(nodes, within) {
+            return Some(Lack::Write);
+        }
+        if !agree {
+            return None;
+        }
+        let patience = if self.all_read {
+            within
+        } else {
+            self.director.failover() / 4
+        };
+        if let Some(node) = self.unread(nodes, patience).filter(|_| self.all_read) {
+            return Some(Lack::Read(node));
+        }
+        let all = watch.cluster.nodes();
+        // A server that refuses reads does not show by them that it is back.
+        let is_due = !self.all_read && self.director.links().is_none() && nodes.len() == all.len();
+        if all
+            .iter()
+            .any(|node| self.stage.injector.look_at(node) == Life::Gone)
+            || is_due && watch.system.check_health(&watch.cluster, within).is_err()
+        {
+            return Some(Lack::Health);
+        }
+        let mut first = None;
+        loop {
+            let digests = watch.system.replicas()?.digests(&watch.cluster).ok()?;
+            if !health::differing(&digests).is_empty() && watch.differs(&self.stage.enough) {
+                return Some(Lack::Health);
+            }
+            // A copy is behind only as long as it has not moved, and most others are at one position.
+            let first: &Vec<_> = first.get_or_insert_with(|| digests.clone());
+            let is_usual = |it: &control::Digest| {
+                2 * digests
+                    .iter()
+                    .filter(|other| (&other.of, &other.position) == (&it.of, &it.position))
+                    .count()
+                    > all.len()
+            };
+            let lags = health::lags(&digests);
+            let is_behind = |at: &&usize| {
+                lags.iter().any(|(one, ahead)| {
+                    one.node == all[**at].name && first.contains(one) && is_usual(ahead)
+                })
+            };
+            let behind = *nodes.iter().find(is_behind)?;
+            if began.elapsed() >= within || self.stage.enough.is_stopped() {
+                return Some(Lack::Data(behind));
+            }
+            std::thread::sleep((began.elapsed() / 4).clamp(AGAIN.0, AGAIN.1));
+        }
+    }
+
+    /// Demands progress of these nodes. If there is none, heals the faults to see whether they were the cause, and records both.
+    fn demand(&mut self, from: Nanos, nodes: &[usize], agree: bool) -> bool {
+        let Stage {
+            watch,
+            settle,
+            enough,
+            ..
+        } = self.stage;
+        match self.lack(nodes, agree, *settle) {
+            None => return true,
+            Some(Lack::Health) => return false,
+            Some(_) => {}
+        }
+        let (waits, all) = (Waits::begin(watch), watch.cluster.nodes());
+        let mut stalled = Stalled::default();
+        match self.lack(nodes, agree, *settle * (PATIENCE - 1)) {
+            None => return true,
+            Some(_) if enough.is_stopped() => return false,
+            Some(Lack::Health) => return false,
+            Some(Lack::Write) => {}
+            Some(Lack::Read(node) | Lack::Data(node)) => {
+                stalled.behind = Some(all[node].name.clone())
+            }
+        }
+        let asked = |at: &usize| {
+            let replies = self.helm.replies(*at);
+            Asked {
+                seen: seen(watch, &all[*at].name, &replies.refusal),
+                has_served: replies.has_read,
+                refused: replies.refused,
+            }
+        };
+        let absent = (0..all.len()).filter(|at| !nodes.contains(at));
+        let writes = Writes {
+            from,
+            until: watch.clock.now(),
+            taken: stalled.behind.is_some(),
+            is_to_blame: true,
+            nodes: nodes.iter().map(asked).collect(),
+            overload: waits.overload(watch),
+        };
+        watch.record(&Entry::Standstill(Standstill {
+            absent: absent.map(|at| all[at].name.clone()).collect(),
+            writes,
+        }));
+        stalled.links = self.director.links();
+        stalled.is_cured = stalled.links.is_some()
+            && self.director.heal_all().is_ok()
+            && self.lack(nodes, agree, *settle).is_none();
+        watch.record(&Remark::Stalled(stalled));
+        false
+    }
+}
