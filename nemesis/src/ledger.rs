@@ -30,8 +30,8 @@ pub struct Ledger {
     path: PathBuf,
     file: Mutex<File>,
     account: Mutex<Account>,
-    /// Whether each entry is synced.
-    pub(crate) syncs: bool,
+    /// Whether the entries go to the file, and not only to the account.
+    pub(crate) is_kept: bool,
 }
 
 /// A pending undo.
@@ -207,7 +207,7 @@ impl Ledger {
             path: path.to_owned(),
             file: Mutex::new(file),
             account: Mutex::new(account),
-            syncs: true,
+            is_kept: true,
         })
     }
 
@@ -278,12 +278,16 @@ impl Ledger {
     }
 
     fn write(&self, entry: Entry) -> Result<(), LedgerError> {
+        if !self.is_kept {
+            self.account().book(entry);
+            return Ok(());
+        }
         let mut line = serde_json::to_vec(&entry).expect("entries are plain data");
         line.push(b'\n');
         let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         (&*file)
             .write_all(&secrets::in_json(&line))
-            .and_then(|()| if self.syncs { file.sync_data() } else { Ok(()) })
+            .and_then(|()| file.sync_data())
             .map_err(|reason| LedgerError::Io {
                 path: self.path.clone(),
                 reason,

@@ -120,6 +120,9 @@ fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Re
         };
         written = watch.dir.append_json(Told::FILE, &told);
         tally.add(&told);
+        if let Verb::Episode(_) = told.step.verb {
+            watch.ui.line(&told.step.to_string());
+        }
         goes_on = scene.call(&told, &nodes);
     }
     // The end of the run tries again, and reports what stays.
@@ -184,12 +187,14 @@ impl Scene<'_> {
             Verb::Read => self.send(nodes, Errand::Reads),
             Verb::Calls(count) => _ = (0..count).all(|_| self.writes(nodes, time)),
             Verb::Try => {
-                _ = self.writes(
+                _ = self.fails_over(
                     nodes,
                     settle.min(time * HOPE + self.director.restart_time()),
                 )
             }
-            Verb::Measure if self.writes(nodes, settle) => self.director.measured(began.elapsed()),
+            Verb::Measure if self.fails_over(nodes, settle) => {
+                self.director.measured(began.elapsed())
+            }
             Verb::Write | Verb::Agree => {
                 return self.demand(
                     told.at,
@@ -206,6 +211,17 @@ impl Scene<'_> {
     fn send(&self, nodes: &[usize], errand: Errand) {
         nodes.iter().for_each(|node| self.helm.send(*node, errand));
         self.insist(self.director.failover(), || {}, || self.helm.has_sent());
+    }
+
+    /// Waits for a write as [`writes`](Self::writes) does, and has the other nodes read meanwhile.
+    fn fails_over(&self, nodes: &[usize], within: Duration) -> bool {
+        let others = self
+            .director
+            .running()
+            .into_iter()
+            .filter(|at| !nodes.contains(at));
+        others.for_each(|node| self.helm.send(node, Errand::Reads));
+        self.writes(nodes, within)
     }
 
     /// Repeats `ask`, ever more rarely, until `is_done`. Returns false if that takes longer than `within`.

@@ -72,7 +72,9 @@ pub(crate) fn foreseen(config: &Config) -> Result<(), Failure> {
     else {
         return Ok(());
     };
-    let nodes = registry::placeholders((*count).into());
+    // Links to loopback cannot be cut, so these are addresses for documentation (RFC 5737).
+    let nodes =
+        Vec::from_iter((1..=*count).map(|n| Node::new(format!("n{n}"), format!("192.0.2.{n}"))));
     if let Some(service) = entry.service(&config.target.options, nodes.clone()) {
         unserved(config, &service?)?;
     }
@@ -80,7 +82,7 @@ pub(crate) fn foreseen(config: &Config) -> Result<(), Failure> {
     let remotes = nodes
         .into_iter()
         .map(|node| Arc::new(Unasked(node)) as Arc<dyn Remote>);
-    let cluster = Cluster::new(remotes.collect(), vec!["127.0.0.254".to_owned()]);
+    let cluster = Cluster::new(remotes.collect(), vec!["192.0.2.254".to_owned()]);
     let mut faults = config.faults.clone();
     faults.0.retain(|track| !track.optional);
     let mut refusals = preflight(&faults, &cluster, &*system, &ourselves()?)

@@ -103,7 +103,14 @@ impl Stage {
             in_force: Mutex::default(),
             first: Arc::clone(&first_fault),
         };
-        let injector = injector(&watch, ready.capabilities, ready.deadman, &counters, sides)?;
+        let injector = injector(
+            &watch,
+            ready.capabilities,
+            ready.deadman,
+            &counters,
+            sides,
+            config.has_residents(),
+        )?;
         let ends = config.schedule.ends_at_a_crash(config.run.fail_fast);
         let injector = watch.listen(
             injector
@@ -269,6 +276,7 @@ fn injector(
     deadman: DeadMan,
     counters: &Counters,
     sides: Sides,
+    are_many: bool,
 ) -> Result<Injector, Failure> {
     let ledger = Ledger::open(&watch.dir.path().join(LEDGER)).map_err(unrecorded)?;
     let (counters, clock, told) = (counters.clone(), watch.clock, watch.clone());
@@ -280,7 +288,7 @@ fn injector(
         if let Err(e) = told.dir.append_json(FAULTS, event) {
             told.ui.warn(&e.to_string());
         }
-        told.ui.fault(event);
+        told.ui.fault(event, are_many);
         sides.tell(event);
         told.follow(event);
     };

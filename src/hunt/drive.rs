@@ -351,6 +351,7 @@ impl<'a> Drive<'a> {
             },
             crashes_are_due: for_states.is_some() && !room.yields && !is_urgent,
             is_urgent,
+            left: longest,
             replication_is_due: halves.replication_is_due(),
         };
         let plan = self.swarm.draw(&mut tally.deck, &now)?;

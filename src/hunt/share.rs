@@ -61,6 +61,26 @@ mod tests {
     use super::*;
 
     #[test]
+    fn replication_comes_first_and_gets_half_of_the_time() {
+        let mut halves = Halves::default();
+        assert!(halves.replication_is_due());
+        for _ in 0..40 {
+            let replicates = halves.replication_is_due();
+            halves.begin(replicates);
+            assert_ne!(
+                halves.replication_is_due(),
+                replicates,
+                "a second job takes the other half"
+            );
+            halves.end(
+                replicates,
+                Duration::from_secs(if replicates { 10 } else { 30 }),
+            );
+        }
+        assert_eq!(halves.0[0], halves.0[1]);
+    }
+
+    #[test]
     fn a_turn_is_due_only_if_its_recording_fits_into_the_share() {
         let s = Duration::from_secs;
         assert_eq!(Share::default().due(s(0), s(270)), Some(s(60)));

@@ -298,7 +298,8 @@ impl Ui {
     }
 
     /// Reports a step of a fault.
-    pub(crate) fn fault(&self, event: &FaultEvent) {
+    /// If faults `are_many`, only the log gets those that go well.
+    pub(crate) fn fault(&self, event: &FaultEvent, are_many: bool) {
         let name = event.label();
         let mut state = self.state();
         match event.step {
@@ -310,10 +311,17 @@ impl Ui {
         self.emit("fault", json!(event));
         let told = format!("\n{}", history::fault::TOLD);
         let detail = inert(event.detail.split(&told).next().unwrap_or_default(), VALUE);
+        let line = |text: &str| {
+            drop(if are_many {
+                self.log(text)
+            } else {
+                self.line(text)
+            })
+        };
         match (event.step, event.ok) {
-            (FaultStep::Inject, true) => drop(self.line(&format!("{name}: injected"))),
-            (FaultStep::Verify, true) => drop(self.line(&format!("{name}: verified, {detail}"))),
-            (FaultStep::HealVerify, true) => drop(self.line(&format!("{name}: healed"))),
+            (FaultStep::Inject, true) => line(&format!("{name}: injected")),
+            (FaultStep::Verify, true) => line(&format!("{name}: verified, {detail}")),
+            (FaultStep::HealVerify, true) => line(&format!("{name}: healed")),
             (FaultStep::Plan, false) => self.note(&format!("{} skipped: {detail}", event.kind)),
             (_, false) => self.warn(&format!("{name}: {:?} failed: {detail}", event.step)),
             _ => {}
@@ -491,7 +499,7 @@ impl Ui {
     }
 
     /// Writes a line to `log.txt`. Also prints the line if progress is shown as plain lines.
-    fn line(&self, text: &str) -> String {
+    pub(crate) fn line(&self, text: &str) -> String {
         let line = self.log(text);
         if self.lines {
             self.terminal.say(&format!("{line}\n"));

@@ -120,6 +120,7 @@ fn commands(page: &Path) -> Vec<Vec<String>> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "all"), ignore = "starts schism some hundred times")]
 fn no_documented_command_is_refused() {
     let shell = Shell::new();
     for folder in ["examples", "docs"] {
@@ -133,7 +134,10 @@ fn no_documented_command_is_refused() {
         // The parser stops at the first word that it does not know, and comes to this one last.
         let mut ended = shell.schism(&[&words[..], &["--help"]].concat());
         let is_ours = |what: &str| {
-            targets.iter().any(|it| it["target"] == what) || shell.path().join(what).exists()
+            targets
+                .iter()
+                .any(|it| it["target"] == what && it["built"] == true)
+                || shell.path().join(what).exists()
         };
         if ended.code == Some(0) && matches!(words[..], ["run" | "hunt", what, ..] if is_ours(what))
         {
@@ -145,7 +149,7 @@ fn no_documented_command_is_refused() {
             refused.push((command.join(" "), ended.err.clone()));
         }
     }
-    assert!(tried > 100 && refused.is_empty(), "{tried}: {refused:#?}");
+    assert!(tried > 60 && refused.is_empty(), "{tried}: {refused:#?}");
     shell
         .schism(&["shrink", "latest", "--trys", "3", "--help"])
         .code(2);

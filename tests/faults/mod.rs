@@ -16,6 +16,7 @@ mod databases;
 mod deaths;
 mod disks;
 mod doctor;
+mod episodes;
 mod health;
 mod installs;
 mod libfaketime;

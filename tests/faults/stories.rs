@@ -7,7 +7,7 @@ use crate::{
 };
 
 /// Tells a story that is written as a list, or as the options of a walk.
-fn tell(shell: &Shell, target: &str, story: &str) -> Ended {
+pub(super) fn tell(shell: &Shell, target: &str, story: &str) -> Ended {
     let file = format!(
         "schedule: {{ story: {story} }}\nrun: {{ settle: 3s, seed: 7, reads: 0.1 }}\n{target}\n"
     );

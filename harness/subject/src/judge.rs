@@ -210,6 +210,10 @@ pub(crate) fn judge_with<O: Codec>(
                 if !meta.faults.is_empty() {
                     coverage = coverage.faults(faults.clone()).at_work(at_work);
                     coverage = coverage.script(scripted(&meta.config));
+                    if has_episodes(&meta.config) {
+                        // Their faults are meant to be short, and their calls are aimed at them.
+                        coverage = coverage.shortest_window(std::time::Duration::ZERO);
+                    }
                 }
                 if looks.final_reads.is_some() {
                     coverage = coverage
@@ -318,6 +322,13 @@ fn scripted(config: &str) -> Vec<String> {
     let lines: Vec<nemesis::Line> = script.unwrap_or_default();
     let faults = lines.iter().filter_map(|line| line.inject.as_ref());
     faults.map(|fault| fault.kind().to_string()).collect()
+}
+
+/// Returns whether a recorded configuration has a story in episodes.
+fn has_episodes(config: &str) -> bool {
+    let config: serde_yaml::Value = serde_yaml::from_str(config).unwrap_or_default();
+    serde_yaml::from_value(config["schedule"]["story"].clone())
+        .is_ok_and(|it: nemesis::story::Story| it.has_episodes())
 }
 
 /// Selects the messages to draw in the report. If a finding says that a node lacked a value, only the messages with that value are

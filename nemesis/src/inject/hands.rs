@@ -133,6 +133,9 @@ pub(super) fn bounded(command: &Command, within: Duration) -> Command {
 
 /// Calls `work` for all items in parallel, each on its own thread. The results are in the order of the items.
 pub(crate) fn at_once<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> T + Sync) -> Vec<T> {
+    if let [only] = items {
+        return vec![work(only)];
+    }
     std::thread::scope(|scope| {
         let work = &work;
         let threads: Vec<_> = items

@@ -172,10 +172,10 @@ impl Injector {
         self
     }
 
-    /// Says whether residents run the commands, in a lab that ends with the run. The ledger is then not synced, and since a resident
+    /// Says whether residents run the commands, in a lab that ends with the run. The ledger then stays in memory, and since a resident
     /// sees each process of a server stop or end, no probe looks at its port.
     pub fn with_residents(mut self, has: bool) -> Self {
-        (self.has_residents, self.ledger.syncs) = (has, !has);
+        (self.has_residents, self.ledger.is_kept) = (has, !has);
         self
     }
 

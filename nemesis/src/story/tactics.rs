@@ -1,6 +1,8 @@
 //! Draws episodes: short stories that begin and end with a healthy cluster. They know no protocol, only that replication goes wrong
 //! when leaders change quickly, and when messages come late. They are written in the words of users. The first node leads at the beginning.
 
+use std::{collections::BTreeMap, panic::Location};
+
 use rand::{RngExt as _, SeedableRng as _, seq::SliceRandom as _};
 use rand_pcg::Pcg64;
 use serde::{Deserialize, Serialize};
@@ -57,6 +59,8 @@ pub(super) struct Tactician {
     /// What is left of this round.
     left: Vec<(Tactic, &'static str)>,
     steps: Vec<Step>,
+    /// The choices that each caller of [`pick`](Self::pick) has not had yet.
+    bags: BTreeMap<(&'static Location<'static>, usize), Vec<usize>>,
     rng: Pcg64,
 }
 
@@ -98,6 +102,7 @@ impl Tactician {
             round,
             left,
             steps: Vec::new(),
+            bags: BTreeMap::new(),
             rng,
         })
     }
@@ -115,8 +120,9 @@ impl Tactician {
         match tactic {
             Tactic::All | Tactic::Plain => self.plain(&leader),
             Tactic::Chain => self.chain(leader),
-            Tactic::Late if self.rng.random() => self.late_for_leader(&leader),
-            Tactic::Late => self.late_for_candidate(&leader),
+            Tactic::Late => {
+                self.pick(&[Self::late_for_leader, Self::late_for_candidate])(self, &leader)
+            }
             Tactic::Strand => self.strand(&leader),
             Tactic::Partial => self.partial(&leader),
             Tactic::Sent => self.sent(&leader),
@@ -144,8 +150,15 @@ impl Tactician {
         }
     }
 
+    /// Returns one of these. A cluster has few episodes, so each place that asks gets all its choices before it gets one again.
+    #[track_caller]
     fn pick<T: Clone>(&mut self, of: &[T]) -> T {
-        of[self.rng.random_range(0..of.len())].clone()
+        let bag = self.bags.entry((Location::caller(), of.len())).or_default();
+        if bag.is_empty() {
+            bag.extend(0..of.len());
+            bag.shuffle(&mut self.rng);
+        }
+        of[bag.pop().unwrap_or_default()].clone()
     }
 
     /// Returns at most so many nodes that are not among `nodes`, as a step names them.
@@ -191,16 +204,33 @@ impl Tactician {
     }
 
     fn chain(&mut self, mut leader: String) {
-        let member = self.but("", 1);
-        self.maybe(0.15, &format!("replace {member}; wait 0.2T"));
-        let company = self.pick(&[0, 0, self.majority() - 2, self.majority() - 1]);
+        if self.kinds.contains(&Kind::Membership) {
+            let member = self.but("", 1);
+            self.maybe(0.15, &format!("replace {member}; wait 0.2T"));
+        }
+        // In a duel, two nodes take the lead from each other through the same voters, each with a long log of its own. That is figure 8
+        // of the paper on Raft.
+        let (restarts, is_duel) = self.pick(&[
+            (false, true),
+            (false, true),
+            (true, true),
+            (true, false),
+            (false, false),
+        ]);
+        let company = if is_duel {
+            0
+        } else {
+            self.pick(&[0, self.majority() - 2, self.majority() - 1])
+        };
         let side = format!("{leader}+{}", self.but(&leader, company));
         self.say(&format!("hold {}", side.trim_end_matches('+')));
-        // In a duel, two nodes take the lead from each other through the same voters, as in figure 8 of the paper on Raft.
-        let (restarts, is_duel) = (self.rng.random_bool(0.4), self.rng.random_bool(0.5));
         let mut rivals: Option<String> = None;
-        for turn in 0..self.pick(&[3, 3, 4, 5]) {
-            let writes = self.pick(&[1, 4, 8, 12]);
+        for turn in 0..if is_duel { 3 } else { self.pick(&[3, 4, 5]) } {
+            let writes = if is_duel && turn == 0 {
+                16
+            } else {
+                self.pick(&[1, 2, 4, 12])
+            };
             self.say(&format!("send {writes} {leader}; wait 0.15T; hold all"));
             let group = rivals
                 .take()
@@ -222,7 +252,7 @@ impl Tactician {
             self.maybe(0.5, &format!("read {next}"));
             let pieces = match (is_duel, turn % 2) {
                 (true, 0) => Some(0),
-                (true, _) => Some(self.rng.random_range(1..5)),
+                (true, _) => Some(self.pick(&[1, 2, 3, 4])),
                 (false, _) => self.pick(&[
                     Some(0),
                     Some(0),
@@ -294,8 +324,7 @@ impl Tactician {
         self.say(&format!(
             "strand {links}; send 2 {follower}; send 4 {leader}; wait 0.1T; calls {calls} {leader}"
         ));
-        let is_noticed = self.rng.random();
-        self.maybe(f64::from(is_noticed), &format!("reset {links}"));
+        self.maybe(0.5, &format!("reset {links}"));
         self.say(if self.options.strands {
             "agree"
         } else {

@@ -35,6 +35,7 @@ impl fmt::Display for Tally {
         self.episodes
             .iter()
             .try_for_each(|(name, count)| write!(f, "{name} × {count}, "))?;
-        write!(f, "{} changes of leader", self.changes)
+        let plural = if self.changes == 1 { "" } else { "s" };
+        write!(f, "{} change{plural} of leader", self.changes)
     }
 }

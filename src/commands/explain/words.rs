@@ -130,7 +130,7 @@ const TERMS: &[(&str, &str)] = &[
     ),
     (
         "episode",
-        "one round of a search at moments: a few faults, their healing, and the wait until the system is healthy",
+        "one round of a search at moments, or of a story against replication: a few faults, their healing, and the wait until the system is healthy",
     ),
     (
         "chore",

@@ -74,6 +74,8 @@ pub(super) struct Situation<'a> {
     pub(super) known: &'a Known,
     /// The longest time for a workload.
     pub(super) longest: Duration,
+    /// The time that is left for workloads.
+    pub(super) left: Duration,
     /// What is known about crash states.
     pub(super) turn: Turn<'a>,
     /// Whether they have had less than their share of the time.
@@ -772,6 +774,7 @@ mod tests {
             },
             crashes_are_due: true,
             replication_is_due: false,
+            left: Duration::MAX,
             is_urgent: false,
         }
     }

@@ -48,7 +48,13 @@ impl Swarm {
         (manner, setup, stress): (Manner, &Setup, &Stress<'_>),
         layers: &mut Layers,
     ) -> Result<(), Failure> {
-        let time = (now.overhead * 3).clamp(TIME, TIME * 4).min(now.longest);
+        let time = (now.overhead * 3)
+            .clamp(TIME, TIME * 4)
+            .min(if manner == Manner::Story {
+                now.longest
+            } else {
+                now.left.min(now.longest * 3 / 2)
+            });
         self.put(
             layers,
             "run.time",

@@ -264,7 +264,7 @@ impl AdapterFile {
                 "workload: there is no {name:?}; `schism list workloads` shows all"
             ))
         };
-        if !said.timers.is_empty() && said.options.get(Timers::OPTION.0).is_some() {
+        if !said.timers.is_empty() && said.options.0.contains_key(Timers::OPTION.0) {
             return Err(
                 "an adapter with `timers` has the option `pace`; choose another name".to_owned(),
             );

@@ -1,0 +1,94 @@
+//! Tests stories in episodes: on etcd, and on a small server with one chosen flaw.
+
+use serde_json::Value;
+
+use super::{
+    health::{read, write_adapter},
+    stories::tell,
+};
+use crate::{faults::root, support::Shell};
+
+const STALE: &str = "target: { adapter: etcd, serializable: true }\nexpect: { register: linearizable }\ncluster: { lab: 3 }\nworkloads: { register: { keys: 1 } }";
+
+fn lines(shell: &Shell, file: &str) -> Vec<Value> {
+    read(shell, file)
+        .lines()
+        .map(|it| serde_json::from_str(it).expect("JSON"))
+        .collect()
+}
+
+#[test]
+#[ignore = "needs root, sshd, nft and etcd"]
+fn etcd_elects_behind_held_links_and_only_its_serializable_reads_are_stale() {
+    let _alone = root::alone(&["etcd"]);
+    let shell = Shell::new();
+    let story = "[episode one n1, hold n1, elect n2 among n2+n3, heal n2 to n3, write n2+n3, calls 3 n2, read n1, wait 300ms, kill n1, pause n3, reset all, settle]";
+    tell(&shell, &STALE.replace("true", "false"), story)
+        .code(0)
+        .says("1 change of leader");
+    let faults = lines(&shell, "faults.jsonl");
+    for kind in ["partition", "kill", "pause"] {
+        assert!(
+            faults
+                .iter()
+                .any(|it| it["kind"] == kind && it["step"] == "verify" && it["ok"] == true),
+            "{kind}"
+        );
+    }
+    let logs = ["n1", "n2", "n3"]
+        .map(|it| read(&shell, &format!("nodes/{it}/etcd.log")))
+        .concat();
+    assert!(logs.contains("connection reset by peer"));
+    assert_eq!(logs.matches("=== schism starts").count(), 4);
+    tell(&shell, STALE, story).code(1).says("stale read");
+    assert!(read(&shell, "bug.md").contains("until they elect a leader"));
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and python3"]
+    fn a_lack_of_progress_fails_only_if_it_is_demanded() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        write_adapter(&shell, "needs-all");
+        let target = "target: flawed.yaml\ncluster: { lab: 3 }";
+        let story = |verb| format!("[cut n3 to all, read all, {verb} n1+n2, settle]");
+        assert!(
+            !tell(&shell, target, &story("try"))
+                .err
+                .contains("takes no writes")
+        );
+        tell(&shell, target, &story("write"))
+            .code(1)
+            .says("a majority takes no writes")
+            .says("does not reach {n1 n2}");
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn drawn_tactics_pass_on_etcd_at_a_pace_and_their_stale_read_comes_again() {
+        let _alone = root::alone(&["etcd"]);
+        let shell = Shell::new();
+        shell.write(
+            "drawn.yaml",
+            &format!("{STALE}\nschedule: {{ story: {{ tactics: all, majority: true }} }}"),
+        );
+        let run = [
+            "run",
+            "drawn.yaml",
+            "--time",
+            "20s",
+            "--set",
+            "target.pace=2",
+        ];
+        shell
+            .judged(&[&run[..], &["--set", "target.serializable=false"]].concat())
+            .code(0);
+        assert!(read(&shell, "server-settings.txt").contains("--election-timeout=250"));
+        assert!(read(&shell, "report.html").contains("A failover took"));
+        shell.judged(&[&run[..], &["--fail-fast"]].concat()).code(1);
+        shell.schism(&["repro", "latest", "--tries", "3"]).code(1);
+    }
+}
