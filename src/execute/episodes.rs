@@ -125,6 +125,11 @@ fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Re
         }
         goes_on = scene.call(&told, &nodes);
     }
+    if !goes_on && !is_over() {
+        watch
+            .ui
+            .note("the story ends here, because the cluster is not well");
+    }
     // The end of the run tries again, and reports what stays.
     let _ = scene.director.heal_all();
     let (time, failover) = (
@@ -293,7 +298,10 @@ impl Scene<'_> {
         }
         let all = watch.cluster.nodes();
         // A server that refuses reads does not show by them that it is back.
-        let is_due = !self.all_read && self.director.links().is_none() && nodes.len() == all.len();
+        let is_due = !self.all_read
+            && self.director.has_restarted()
+            && self.director.links().is_none()
+            && nodes.len() == all.len();
         if all
             .iter()
             .any(|node| self.stage.injector.look_at(node) == Life::Gone)

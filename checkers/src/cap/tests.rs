@@ -413,3 +413,25 @@ fn numbers_add_up_whatever_the_history_and_the_partition() {
         assert_eq!(sides[2].reads.tried + sides[2].writes.tried, 0);
     }
 }
+
+#[test]
+fn the_card_times_a_failover_and_tells_under_which_partial_cuts_writes_went_on() {
+    let said = |writes: &str, what: &str, sides: &str| {
+        let fault = FaultSpan {
+            what: what.to_owned(),
+            ..cut(1, sides, 2, Some(90))
+        };
+        card(
+            &format!("p0@n2:    |-write x 1 fail:no-leader-| {writes}"),
+            vec![fault],
+        )
+        .sentence
+    };
+    assert!(
+        said("|-write x 2-|", "{n1} (leader) | {n2 n3}", "n1|n2 n3").contains("A failover took")
+    );
+    assert!(!said("|-write x 2-|", "{n1} | {n2 n3}", "n1|n2 n3").contains("failover"));
+    assert!(!said("", "{n1} (leader) | {n2 n3}", "n1|n2 n3").contains("failover"));
+    assert!(said("|-write x 2-|", "", "n1 n2|n2 n3").ends_with("under 1 of 1 partial cuts."));
+    assert!(said("", "one way: n1", "n1|n2 n3").ends_with("under 0 of 1 one-way cuts."));
+}

@@ -123,11 +123,9 @@ impl<'a> Director<'a> {
         self.due.pop_front()
     }
 
-    /// Returns the usual time of a failover, which steps call `T`.
+    /// Returns the usual time of a failover, which steps call `T`. A third were quicker; the slow ones took several rounds.
     pub fn failover(&self) -> Duration {
-        let middle = self
-            .failovers
-            .get(self.failovers.len().saturating_sub(1) / 2);
+        let middle = self.failovers.get(self.failovers.len() / 3);
         middle.map_or(FAILOVER.0, |time| FAILOVER.1.max(*time))
     }
 
@@ -141,6 +139,11 @@ impl<'a> Director<'a> {
     pub fn restart_time(&self) -> Duration {
         self.started
             .map_or(Duration::ZERO, |it| STARTING.saturating_sub(it.elapsed()))
+    }
+
+    /// Returns whether a server was started during this episode.
+    pub fn has_restarted(&self) -> bool {
+        self.started.is_some()
     }
 
     /// Returns the positions of the nodes whose servers were neither ended nor paused.
@@ -216,6 +219,7 @@ impl<'a> Director<'a> {
         }
         if begins {
             self.parts.clone_from(&self.network.names);
+            self.started = None;
         }
         self.network.filter()?;
         let leader = self.find_leader(&self.running());

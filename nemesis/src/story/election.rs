@@ -84,7 +84,14 @@ impl Director<'_> {
     /// Connects a group until one of its nodes newly leads, and returns that node. What it sends from then on is held.
     pub(super) fn elect(&mut self, group: &[usize]) -> Result<usize, String> {
         let links = between(group, group);
+        let (began, is_fair) = (
+            Instant::now(),
+            self.network.switch.is_some() && !self.has_restarted(),
+        );
         let found = self.await_leader(group)?;
+        if is_fair && found.is_some() && found != self.leader {
+            self.measured(began.elapsed());
+        }
         let leader = match found {
             Some(leader) => self.crown(leader, true),
             None => {

@@ -209,6 +209,8 @@ mod tests {
         let map = Map::from([("sync wal".to_owned(), BTreeMap::new())]);
         assert!(hunt.coverage(&map).is_empty());
         hunt.covered = Some(Covered {
+            tactics: BTreeMap::new(),
+            leaders: 0,
             workloads: ["bank", "queue", "log"].map(String::from).into(),
             kinds: kinds
                 .map(|it| (it.to_owned(), it != "power" && it != "upgrade"))

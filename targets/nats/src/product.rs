@@ -32,6 +32,7 @@ impl kit::Product for Product {
             "/server.lostQuorumCheck",
             "/server.lostQuorumSignal",
             "/server.routeConnectDelay",
+            "/server.routeReconnectDelay",
         ],
     ));
     type Options = Options;

@@ -5,6 +5,7 @@ use std::{
     fs::{self, File},
     io::{self, Write as _},
     os::{fd::OwnedFd, unix::fs::MetadataExt as _},
+    path::Path,
     process::{Command, Stdio},
     sync::mpsc,
     time::{Duration, Instant},
@@ -183,6 +184,12 @@ impl Place {
     }
 
     fn start(&self) -> io::Result<()> {
+        let folders = [&self.pid_file, &self.log].map(|it| Path::new(it).parent());
+        folders
+            .into_iter()
+            .flatten()
+            .chain([self.directory.as_ref()])
+            .try_for_each(fs::create_dir_all)?;
         let lock = File::open(&self.directory)?;
         lock.try_lock()?;
         let read = |path| fs::read_to_string(path).unwrap_or_default();

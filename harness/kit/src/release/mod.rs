@@ -184,13 +184,17 @@ impl Release {
             return Ok((version, folder));
         };
         let copy = format!("pace-{pace}-{folder}");
-        let (from, to) = (
-            fetcher.cache.join(folder).join("bin").join(program),
-            fetcher.cache.join(&copy),
-        );
-        if !to.join(program).exists() {
-            pace::hasten(&from, &to, variables, pace)
-                .map_err(|e| FetchError::Refused(format!("pace: {e}")))?;
+        let (from, to) = (fetcher.cache.join(folder), fetcher.cache.join(&copy));
+        if !to.join("bin").join(program).exists() {
+            let made = pace::hasten(
+                &from.join("bin").join(program),
+                &to.join("bin"),
+                variables,
+                pace,
+            );
+            made.map_err(|e| FetchError::Refused(format!("pace: {e}")))?;
+            // Only what was built from its source has this file.
+            let _ = std::fs::copy(from.join("compiler"), to.join("compiler"));
         }
         Ok((version, copy))
     }
