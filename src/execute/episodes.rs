@@ -28,9 +28,6 @@ const BEAT: Duration = Duration::from_millis(1);
 /// The shortest and the longest time after which a call that is not answered gets a successor.
 const AGAIN: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(300));
 
-/// The number of failover times for which progress is awaited that nobody has promised.
-const HOPE: u32 = 6;
-
 /// Tells the story, and returns the time that it took.
 pub(super) async fn play(
     stage: &Arc<Stage>,
@@ -191,15 +188,10 @@ impl Scene<'_> {
             Verb::Send(count) => self.send(&nodes.repeat(count as usize), Errand::Burst),
             Verb::Read => self.send(nodes, Errand::Reads),
             Verb::Calls(count) => _ = (0..count).all(|_| self.writes(nodes, time)),
-            Verb::Try => {
-                _ = self.fails_over(
-                    nodes,
-                    settle.min(time * HOPE + self.director.restart_time()),
-                )
-            }
-            Verb::Measure if self.fails_over(nodes, settle) => {
-                self.director.measured(began.elapsed())
-            }
+            Verb::Try => _ = self.fails_over(nodes),
+            Verb::Measure => self
+                .director
+                .measured(self.fails_over(nodes).then(|| began.elapsed())),
             Verb::Write | Verb::Agree => {
                 return self.demand(
                     told.at,
@@ -219,14 +211,14 @@ impl Scene<'_> {
     }
 
     /// Waits for a write as [`writes`](Self::writes) does, and has the other nodes read meanwhile.
-    fn fails_over(&self, nodes: &[usize], within: Duration) -> bool {
+    fn fails_over(&self, nodes: &[usize]) -> bool {
         let others = self
             .director
             .running()
             .into_iter()
             .filter(|at| !nodes.contains(at));
         others.for_each(|node| self.helm.send(node, Errand::Reads));
-        self.writes(nodes, within)
+        self.writes(nodes, self.stage.settle.min(self.director.hope()))
     }
 
     /// Repeats `ask`, ever more rarely, until `is_done`. Returns false if that takes longer than `within`.

@@ -126,8 +126,8 @@ impl<O: Operation> Cap<O> {
             .filter(|f| is_partition(f) && f.injected.is_some() && !f.took_effect())
             .count() as u64;
         let normal = normal::normal(self, history);
-        let sentence =
-            words::card(&partitions, unproven) + &progress::sentences(self, history, &partitions);
+        let sentence = words::card(&partitions, unproven, self.tolerance)
+            + &progress::sentences(self, history, &partitions);
         Card {
             properties: self.judged.iter().map(|(name, _)| name.clone()).collect(),
             partitions,

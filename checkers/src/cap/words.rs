@@ -155,8 +155,9 @@ fn back(of: Use, access: &Access) -> Option<String> {
 }
 
 /// Summarizes all partitions. Sides that have the same role, such as the minorities of all partitions, are described together.
-/// `unproven` is the number of partitions that were injected but not confirmed.
-pub(super) fn card(partitions: &[Partition], unproven: u64) -> String {
+/// `unproven` is the number of partitions that were injected but not confirmed. A majority may be silent for the time `tolerance`
+/// while it elects, so its silence during a shorter partition says nothing.
+pub(super) fn card(partitions: &[Partition], unproven: u64, tolerance: Duration) -> String {
     let unseen = match unproven {
         0 => String::new(),
         1 => " One partition was injected but not confirmed, so it does not count.".to_owned(),
@@ -168,7 +169,17 @@ pub(super) fn card(partitions: &[Partition], unproven: u64) -> String {
         return format!("No partition took effect, so no side had to choose.{unseen}");
     }
     let mut chosen: BTreeMap<(Role, Use), Choice> = BTreeMap::new();
-    for side in partitions.iter().flat_map(|p| &p.sides) {
+    for (partition, side) in partitions
+        .iter()
+        .flat_map(|p| p.sides.iter().map(move |side| (p, side)))
+    {
+        let both = side.reads.gave_up.and(side.writes.gave_up);
+        let is_short = partition
+            .healed
+            .is_some_and(|healed| healed.since(partition.from) < tolerance);
+        if is_short && (side.role, both) == (Role::Majority, Choice::Availability) {
+            continue;
+        }
         for of in [Use::Read, Use::Write] {
             let so_far = chosen.entry((side.role, of)).or_insert(Choice::NotTried);
             *so_far = so_far.and(side.access(of).gave_up);

@@ -153,8 +153,10 @@ impl<O: Codec> Steered<O> {
             };
             // The first clients are the likeliest to have a connection.
             let worker = on.and(&cx.free).lowest();
-            let Some((worker, is_read)) = worker.zip(self.is_read.map(|is_read| is_read(&call)))
-            else {
+            let Some((worker, is_read)) = worker.zip(
+                self.is_read
+                    .map(|is_read| is_read(&call) && !(self.changes)(&call)),
+            ) else {
                 return Some(Next::Call(
                     call,
                     if worker.is_some() {
@@ -263,5 +265,47 @@ impl<O: Codec> Generator<O> for Steered<O> {
                 (replies.refused, replies.refusal) = (replies.refused + 1, why.to_string())
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use generator::{Scheduler, Seed, Step};
+    use workloads::{Conditions, ListAppend, Workload};
+
+    use super::*;
+
+    #[test]
+    fn a_burst_leaves_clients_for_reads_and_no_read_repeats_a_write() {
+        let conditions = Conditions {
+            seed: Seed(1),
+            clients: 32,
+            lacks: Default::default(),
+            settle: Default::default(),
+        };
+        let (calls, helm) = (
+            ListAppend::load(&Default::default(), &conditions)
+                .unwrap()
+                .calls,
+            Helm::new(2),
+        );
+        let mut scheduler = Scheduler::new(
+            32,
+            Steered::new(
+                helm.clone(),
+                calls,
+                Some(ListAppend::is_read),
+                ListAppend::changes,
+            ),
+        );
+        let mut sent = |errand| {
+            (0..50).for_each(|_| helm.send(1, errand));
+            Vec::from_iter(std::iter::from_fn(|| match scheduler.poll(Nanos(0)) {
+                Step::Start(worker, _, call) => Some((worker % 2, ListAppend::changes(&call))),
+                _ => None,
+            }))
+        };
+        assert_eq!(sent(Errand::Burst), [(1, true); 12]);
+        assert_eq!(sent(Errand::Reads), [(1, false); 4]);
     }
 }

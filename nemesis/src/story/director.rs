@@ -30,6 +30,10 @@ pub(super) const BEAT: Duration = Duration::from_micros(500);
 /// The failover time until one is measured, and the shortest that is believed.
 const FAILOVER: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(100));
 
+/// The number of failover times for which progress is awaited that nobody has promised, and the time until one is measured.
+const HOPE: u32 = 6;
+const FIRST_HOPE: Duration = Duration::from_secs(12);
+
 /// The time for which a server that was started may not yet take part in an election.
 const STARTING: Duration = Duration::from_secs(3);
 
@@ -129,14 +133,26 @@ impl<'a> Director<'a> {
         middle.map_or(FAILOVER.0, |time| FAILOVER.1.max(*time))
     }
 
-    /// Takes note of the time of a failover.
-    pub fn measured(&mut self, time: Duration) {
-        self.failovers.push(time);
+    /// Returns the time after which a failover is no longer awaited.
+    pub fn hope(&self) -> Duration {
+        (self.failover() * HOPE + self.restart_time())
+            .max(FIRST_HOPE * u32::from(self.failovers.is_empty()))
+    }
+
+    /// Takes note of the time of a failover, or that there was none.
+    pub fn measured(&mut self, time: Option<Duration>) {
+        if let (None, [], Some(tactician)) = (time, &self.failovers[..], &mut self.tactician) {
+            tactician.must_crash = true;
+            self.failovers.push(FAILOVER.0);
+        }
+        // A packet filter returns long after its cut, so the time is too short.
+        let least = FAILOVER.0 * u32::from(self.network.switch.is_none());
+        self.failovers.extend(time.map(|it| it.max(least)));
         self.failovers.sort();
     }
 
     /// Returns how much longer servers that were just started may need.
-    pub fn restart_time(&self) -> Duration {
+    pub(super) fn restart_time(&self) -> Duration {
         self.started
             .map_or(Duration::ZERO, |it| STARTING.saturating_sub(it.elapsed()))
     }

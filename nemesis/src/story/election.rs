@@ -90,7 +90,7 @@ impl Director<'_> {
         );
         let found = self.await_leader(group)?;
         if is_fair && found.is_some() && found != self.leader {
-            self.measured(began.elapsed());
+            self.measured(Some(began.elapsed()));
         }
         let leader = match found {
             Some(leader) => self.crown(leader, true),

@@ -79,10 +79,13 @@ impl<'a> Network<'a> {
 
     /// Records a rule, and leaves the switch to the caller.
     pub(super) fn note(&mut self, links: &[Link], rule: Rule, leader: Option<usize>) {
-        let before = self.rules.clone();
+        let before = (self.rules.clone(), self.singles.len());
+        self.singles.retain(|(_, ends)| {
+            rule != Rule::Open || !between(ends, ends).iter().all(|it| links.contains(it))
+        });
         self.rules.extend(links.iter().map(|link| (*link, rule)));
         self.rules.retain(|_, rule| *rule != Rule::Open);
-        if self.rules != before {
+        if self.rules != before.0 || self.singles.len() != before.1 {
             self.renew(leader);
         }
     }

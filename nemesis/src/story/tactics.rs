@@ -52,6 +52,8 @@ const ROUND: [(Tactic, &str, usize, bool); 9] = [
 
 pub(super) struct Tactician {
     options: Walk,
+    /// Whether the system has kept a leader that was cut off, so that only a crash can replace it.
+    pub(super) must_crash: bool,
     names: Vec<String>,
     kinds: Vec<Kind>,
     chores: Vec<String>,
@@ -96,6 +98,7 @@ impl Tactician {
         );
         Ok(Self {
             options: options.clone(),
+            must_crash: false,
             names,
             kinds,
             chores,
@@ -115,9 +118,19 @@ impl Tactician {
         let (Some((tactic, name)), leader) = (self.left.pop(), self.names[0].clone()) else {
             return Vec::new();
         };
+        let needs_election = matches!(
+            tactic,
+            Tactic::Chain | Tactic::Late | Tactic::Clock | Tactic::Stall
+        );
+        let (tactic, name) = if needs_election && self.must_crash {
+            (Tactic::Plain, ROUND[0].1)
+        } else {
+            (tactic, name)
+        };
         self.say(&format!("episode {name} {leader}"));
         self.maybe(0.35, "load");
         match tactic {
+            Tactic::Plain if self.must_crash => self.crash_ahead(&leader),
             Tactic::All | Tactic::Plain => self.plain(&leader),
             Tactic::Chain => self.chain(leader),
             Tactic::Late => {
@@ -198,9 +211,17 @@ impl Tactician {
             "cut {leader}; send 2 {leader}; measure {rest}; read {leader}"
         ));
         self.maybe(f64::from(self.options.majority), &format!("write {rest}"));
-        // Some systems replace only a leader whose process has ended.
-        let crash = self.crash(leader);
-        self.maybe(0.4, &format!("{crash} {leader}; try {rest}"));
+    }
+
+    /// Lets the leader crash while some followers lack its last writes.
+    fn crash_ahead(&mut self, leader: &str) {
+        let count = self.pick(&[1, self.majority() - 1, usize::MAX]);
+        let (behind, rest, crash) = (
+            self.but(leader, count),
+            self.but(leader, usize::MAX),
+            self.crash(leader),
+        );
+        self.say(&format!("hold {leader} to {behind}; send 4 {leader}; wait 0.1T; {crash} {leader}; reset {leader}; measure {rest}; read {rest}"));
     }
 
     fn chain(&mut self, mut leader: String) {
@@ -330,7 +351,22 @@ impl Tactician {
         } else {
             "wait 2T"
         });
-        self.say(&format!("calls 2 {leader}; heal; wait 0.1T"));
+        // The follower is the only one to carry the last writes into the next term, so it shows whether the old data has undone them.
+        let carriers = format!(
+            "{leader}+{follower}+{}",
+            self.but(&format!("{leader}+{follower}"), self.majority() - 2)
+        );
+        let (carriers, group) = (
+            carriers.trim_end_matches('+'),
+            format!("{follower}+{}", self.but(&carriers, usize::MAX)),
+        );
+        self.say(&format!(
+            "hold {carriers}; calls 2 {leader}; heal {leader} and {follower}; wait 0.05T"
+        ));
+        self.maybe(
+            f64::from(!self.must_crash),
+            &format!("hold all; heal {group} and {group}; try {group}; read {group}"),
+        );
     }
 
     fn partial(&mut self, leader: &str) {

@@ -217,7 +217,7 @@ impl Fabric {
                 .flows
                 .iter_mut()
                 .filter(|(way, _)| links.contains(&way.0));
-            flows.for_each(|(_, flow)| flow.is_held = false);
+            flows.for_each(|(_, flow)| (flow.is_held, flow.is_stranded) = (false, false));
         }
         for link in links {
             let lane = self.lanes.entry(*link).or_default();
@@ -288,7 +288,7 @@ impl Fabric {
     /// Opens all links and connections, and delivers what waits.
     pub(crate) fn heal(&mut self) {
         for flow in self.flows.values_mut() {
-            (flow.is_stranded, flow.bytes) = (false, 0);
+            flow.bytes = 0;
         }
         self.set(
             &Vec::from_iter(self.lanes.keys().copied()),

@@ -190,12 +190,17 @@ impl System for Redis {
         if !self.release.is_usual() {
             return Ok(());
         }
+        let both = kit::install(
+            "Redis",
+            "redis-sentinel",
+            &["redis-server", "redis-sentinel"],
+        );
+        if self.nodes.is_empty() {
+            // This is the machine of a lab, whose nodes can install nothing. If they need sentinels and lack them, they say so.
+            let _ = cluster.on_all(cluster.nodes(), |_, remote| remote.run(&both));
+        }
         let install = match self.access.guide() == Guide::Sentinel {
-            true => kit::install(
-                "Redis",
-                "redis-sentinel",
-                &["redis-server", "redis-sentinel"],
-            ),
+            true => both,
             false => kit::install("Redis", "redis-server", &["redis-server"]),
         };
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&install))
