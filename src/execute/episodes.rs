@@ -69,7 +69,7 @@ fn with_switch(
     if !stage.config.has_own_lab() {
         stage.watch.ui.note(
             "only a lab of the run's own has a switch. Here, each change of links takes about a second, cuts both directions and loses \
-             data; the steps release, strand, reset, sent and trickle are left out",
+             data; the steps release, drip, strand, reset, sent and trickle are left out",
         );
         return work(None);
     }
@@ -85,10 +85,12 @@ fn with_switch(
 fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Result<(), Failure> {
     let (watch, is_over) = (&stage.watch, || stage.enough.is_stopped());
     let (began, has_switch) = (Instant::now(), switch.is_some());
+    let writes = || helm.written();
     let director = Director::new(
         (&stage.injector, switch),
         (story, &stage.config.faults, stage.seed),
         &is_over,
+        &writes,
     );
     let mut scene = Scene {
         stage,

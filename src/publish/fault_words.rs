@@ -62,6 +62,9 @@ pub(super) fn of_step(Told { step, calls, .. }: &Told) -> String {
         Verb::Wait(time) => format!("Wait for {time}."),
         Verb::Hold => format!("Delay all data on {which} {links}."),
         Verb::Release(count) => format!("Deliver the next {count} pieces on each link {links}."),
+        Verb::Drip => {
+            format!("Deliver one piece after the other {links}, until a write is acknowledged.")
+        }
         Verb::Sent(count) => {
             format!("Deliver the next {count} pieces that {node} sends, and delay the rest.")
         }

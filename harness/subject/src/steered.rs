@@ -57,6 +57,7 @@ struct Orders {
     replies: Vec<Replies>,
     /// The workers whose open calls count for the replies, and whether each is a write.
     open: Vec<(usize, bool)>,
+    written: u64,
     is_over: bool,
 }
 
@@ -102,6 +103,11 @@ impl Helm {
     /// Returns the replies of a node.
     pub fn replies(&self, node: usize) -> Replies {
         self.lock().replies[node].clone()
+    }
+
+    /// Returns the number of writes that were heard to succeed.
+    pub fn written(&self) -> u64 {
+        self.lock().written
     }
 
     /// Ends the calls.
@@ -256,6 +262,7 @@ impl<O: Codec> Generator<O> for Steered<O> {
         let Some((_, is_write)) = orders.open.extract_if(.., |it| it.0 == worker).next() else {
             return;
         };
+        orders.written += u64::from(is_write && matches!(outcome, Outcome::Ok(_)));
         let node = worker % orders.replies.len();
         let replies = &mut orders.replies[node];
         match outcome {

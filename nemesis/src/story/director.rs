@@ -34,6 +34,9 @@ const FAILOVER: (Duration, Duration) = (Duration::from_secs(1), Duration::from_m
 const HOPE: u32 = 6;
 const FIRST_HOPE: Duration = Duration::from_secs(12);
 
+/// The largest number of pieces that `drip` lets pass on a link.
+const DRIPS: u32 = 10;
+
 /// The time for which a server that was started may not yet take part in an election.
 const STARTING: Duration = Duration::from_secs(3);
 
@@ -42,6 +45,8 @@ pub struct Director<'a> {
     pub(super) injector: &'a Arc<Injector>,
     faults: &'a Faults,
     is_over: &'a (dyn Fn() -> bool + Sync),
+    /// Returns the number of writes that have succeeded.
+    written: &'a dyn Fn() -> u64,
     pub(super) network: Network<'a>,
     tactician: Option<Tactician>,
     due: VecDeque<Step>,
@@ -65,6 +70,7 @@ impl<'a> Director<'a> {
         (injector, switch): (&'a Arc<Injector>, Option<Switch>),
         (story, faults, seed): (&Story, &'a Faults, u64),
         is_over: &'a (dyn Fn() -> bool + Sync),
+        written: &'a dyn Fn() -> u64,
     ) -> Result<Self, String> {
         let network = Network::new(injector, switch);
         let (tactician, due) = match story {
@@ -101,6 +107,7 @@ impl<'a> Director<'a> {
             injector,
             faults,
             is_over,
+            written,
             network,
             tactician,
             due,
@@ -329,6 +336,14 @@ impl<'a> Director<'a> {
         );
         match step.verb {
             Verb::Release(pieces) => switch.lock().set(links, None, pieces),
+            Verb::Drip => {
+                let before = (self.written)();
+                for _ in (0..DRIPS).take_while(|_| (self.written)() == before) {
+                    switch.lock().set(links, None, 1);
+                    self.sleep(time / 8);
+                }
+                switch.lock().set(links, None, 0);
+            }
             Verb::Sent(mut left) => {
                 let (links, until) = (between(nodes, &self.playing(None)), Instant::now() + time);
                 self.network.set(&links, Rule::Hold, None);

@@ -117,6 +117,8 @@ pub enum Verb {
     Hold,
     /// Lets this many pieces pass on each held link.
     Release(u32),
+    /// Lets one piece after the other pass on held links, until a client is told that a write has succeeded.
+    Drip,
     /// Lets a node send this many pieces in all, and holds the rest.
     Sent(u32),
     /// Lets the links among nodes deliver only now and then, for this time.
@@ -171,7 +173,7 @@ pub struct Step {
 }
 
 /// The verbs that no further word belongs to.
-const PLAIN: [Verb; 23] = [
+const PLAIN: [Verb; 24] = [
     Verb::Write,
     Verb::Stop,
     Verb::Kill,
@@ -187,6 +189,7 @@ const PLAIN: [Verb; 23] = [
     Verb::Read,
     Verb::Load,
     Verb::Hold,
+    Verb::Drip,
     Verb::Strand,
     Verb::Reset,
     Verb::Elect,
@@ -220,6 +223,7 @@ impl Verb {
             Self::Load => "load",
             Self::Wait(_) => "wait",
             Self::Hold => "hold",
+            Self::Drip => "drip",
             Self::Release(_) => "release",
             Self::Sent(_) => "sent",
             Self::Trickle(_) => "trickle",
@@ -307,7 +311,12 @@ impl Step {
         self.is_busiest
             || matches!(
                 self.verb,
-                Verb::Release(_) | Verb::Sent(_) | Verb::Trickle(_) | Verb::Strand | Verb::Reset
+                Verb::Release(_)
+                    | Verb::Drip
+                    | Verb::Sent(_)
+                    | Verb::Trickle(_)
+                    | Verb::Strand
+                    | Verb::Reset
             )
     }
 
@@ -379,8 +388,11 @@ impl FromStr for Step {
         let mut words = text.split_whitespace().peekable();
         let mut step = Self::of(verb(&mut words).map_err(|why| wrong(&why))?);
         let of_connections = matches!(step.verb, Verb::Hold | Verb::Strand | Verb::Reset);
-        let of_links =
-            of_connections || matches!(step.verb, Verb::Cut | Verb::Heal | Verb::Release(_));
+        let of_links = of_connections
+            || matches!(
+                step.verb,
+                Verb::Cut | Verb::Heal | Verb::Release(_) | Verb::Drip
+            );
         let joints: &[&str] = match step.verb {
             Verb::Elect => &["among"],
             _ if of_links => &["to", "and"],

@@ -189,6 +189,14 @@ impl Tactician {
 
     /// Returns the verb with which these nodes crash.
     fn crash(&mut self, nodes: &str) -> &'static str {
+        // A kill takes a tenth of the time.
+        match self.kinds.contains(&Kind::Kill) && self.pick(&[true, true, false]) {
+            true => "kill",
+            false => self.worst_crash(nodes),
+        }
+    }
+
+    fn worst_crash(&self, nodes: &str) -> &'static str {
         let bears = !self.options.one_power_loss
             || !nodes.contains('+') && self.steps.iter().all(|it| it.verb != super::Verb::Power);
         if self.kinds.contains(&Kind::LoseUnsynced) && bears {
@@ -271,27 +279,26 @@ impl Tactician {
             );
             self.say(&format!("elect {next} among {group}; read {leader}"));
             self.maybe(0.5, &format!("read {next}"));
-            let pieces = match (is_duel, turn % 2) {
-                (true, 0) => Some(0),
-                (true, _) => Some(self.pick(&[1, 2, 3, 4])),
+            let few = |count: u32| format!("release {count} {next} to {voters}; wait 0.05T");
+            let (drip, all) = (
+                format!("drip {next} to {voters}"),
+                format!("heal {group} and {group}"),
+            );
+            let then = match (is_duel, turn % 2) {
+                (true, 0) => None,
+                (true, _) => Some(self.pick(&[drip.clone(), drip.clone(), drip, few(2), few(3)])),
                 (false, _) => self.pick(&[
-                    Some(0),
-                    Some(0),
-                    Some(1),
-                    Some(2),
-                    Some(3),
-                    Some(6),
                     None,
                     None,
+                    Some(few(1)),
+                    Some(few(2)),
+                    Some(few(3)),
+                    Some(drip),
+                    Some(all.clone()),
+                    Some(all),
                 ]),
             };
-            match pieces {
-                Some(0) => {}
-                Some(pieces) => {
-                    self.say(&format!("release {pieces} {next} to {voters}; wait 0.05T"))
-                }
-                None => self.say(&format!("heal {group} and {group}")),
-            }
+            then.iter().for_each(|steps| self.say(steps));
             self.chore(0.1, next);
             leader = next.to_owned();
         }
@@ -310,11 +317,11 @@ impl Tactician {
         self.go_on_without(leader);
     }
 
-    /// A follower asks for something only in an election. It gets the first few answers, and the others late.
+    /// A follower asks for something only in an election. So the leader gets time to resign. The follower gets the first few answers, and the others late.
     fn late_for_candidate(&mut self, leader: &str) {
         let (node, early) = (self.but(leader, 1), self.pick(&[0, 0, 1, 2]));
-        let time = self.pick(&[0.8, 1.3, 2.2]);
-        self.say(&format!("hold all; wait 1.2T; reset all; heal {node} to all; release {early} all to {node}; wait {time}T"));
+        let time = self.pick(&[0.8, 1.3]);
+        self.say(&format!("hold all; wait 2.2T; reset all; heal {node} to all; release {early} all to {node}; wait {time}T"));
         self.go_on_without(&node);
     }
 
@@ -436,7 +443,7 @@ impl Tactician {
         );
         self.say(&format!("stall {slow}; hold {leader}+{slow}"));
         self.chore(0.3, slow.split('+').next().unwrap_or_default());
-        let crash = self.crash(&slow);
+        let crash = self.worst_crash(&slow);
         self.say(&format!("calls 1 {leader}; hold all; {crash} {slow}; restore; start; reset all; heal {rest} and {rest}; try {rest}; read {rest}"));
     }
 }

@@ -53,7 +53,8 @@ impl Swarm {
             .min(if manner == Manner::Story {
                 now.longest
             } else {
-                now.left.min(now.longest * 3 / 2)
+                // The last episode goes on beyond the time.
+                (now.left * 3 / 4).min(now.longest * 5 / 2)
             });
         self.put(
             layers,
@@ -71,7 +72,7 @@ impl Swarm {
             return self.put(layers, "schedule", json!({ STORY: walk }));
         }
         // The simulated disk and a change of members take time from the elections.
-        let has_disk = deck.one("disk in episodes", &[true, false]) == Some(true);
+        let has_disk = deck.share("disk in episodes", [("true", 2.0), ("false", 1.0)]) == Some(0);
         let is_drawn = |kind: &Kind| match kind {
             Kind::LoseUnsynced => {
                 has_disk
