@@ -85,7 +85,8 @@ pub(crate) fn foreseen(config: &Config) -> Result<(), Failure> {
     let cluster = Cluster::new(remotes.collect(), vec!["192.0.2.254".to_owned()]);
     let mut faults = config.faults.clone();
     faults.0.retain(|track| !track.optional);
-    let mut refusals = preflight(&faults, &cluster, &*system, &ourselves()?)
+    // The real program would be read and packed for the nodes.
+    let mut refusals = preflight(&faults, &cluster, &*system, Path::new("/dev/null"))
         .err()
         .unwrap_or_default();
     refusals.retain(|it| !it.why.contains(UNASKED));
