@@ -36,7 +36,7 @@ fn etcd_elects_behind_held_links_and_only_its_serializable_reads_are_stale() {
         );
     }
     let logs = ["n1", "n2", "n3"]
-        .map(|it| read(&shell, &format!("nodes/{it}/etcd.log")))
+        .map(|it| read(&shell, &format!("nodes/{it}/schism-etcd.log")))
         .concat();
     assert!(logs.contains("connection reset by peer"));
     assert_eq!(logs.matches("=== schism starts").count(), 4);
