@@ -3,6 +3,7 @@
 
 mod args;
 mod campaign;
+mod cause;
 mod cluster;
 mod commands;
 mod config;

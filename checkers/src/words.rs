@@ -80,6 +80,13 @@ pub(crate) fn answered<O: history::Operation>(span: &Span<O>) -> Option<Index> {
     }
 }
 
+/// Returns whether a text speaks of a key.
+pub(crate) fn names_key(text: &str, key: &Key) -> bool {
+    text.split(&format!("key {key}"))
+        .skip(1)
+        .any(|rest| !rest.starts_with(char::is_alphanumeric))
+}
+
 /// Returns the key, such as ` on key 17`, if there is one.
 pub(crate) fn on_key(key: Option<&history::Key>) -> String {
     key.map_or(String::new(), |key| format!(" on key {key}"))

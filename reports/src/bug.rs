@@ -8,7 +8,7 @@ use crate::{
     FaultView, FindingView, Report,
     escape::{DOCUMENT, PROSE, inert, inert_lines, markdown, mute_commands},
     finding::rerun,
-    logs::{Excerpt, Restart, message, wall_clock},
+    logs::{Excerpt, Restart, wall_clock},
     models::words,
     number::{count, list, nanos, span},
     summary::proof,
@@ -34,6 +34,8 @@ const POWER: &str = "lose-unsynced";
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Facts {
+    /// What experiments have shown about the cause, a line for each.
+    pub experiments: Vec<String>,
     /// Where the nodes ran: `containers`.
     pub cluster: String,
     /// The settings of the server that the user changed, each as `NAME=VALUE`.
@@ -108,7 +110,21 @@ pub fn page(report: &Report, facts: &Facts) -> Option<String> {
         markdown(&meta.target),
         text(&title(report, facts, first))
     );
+    out.extend(
+        report
+            .sentence()
+            .map(|it| format!("**{}**\n\n", markdown(it))),
+    );
     out.push_str(&setup(report, facts));
+    if !facts.experiments.is_empty() {
+        out.push_str("\n## What it needs\n\n");
+        out.extend(
+            facts
+                .experiments
+                .iter()
+                .map(|line| format!("- {}\n", text(line))),
+        );
+    }
     out.push_str(&format!("\n## Steps\n\n{}", steps(report, facts, first)));
     out.push_str(&losses(report, facts, first));
     if let Some(restart) = Restart::of(report, first) {
@@ -147,6 +163,11 @@ pub fn page(report: &Report, facts: &Facts) -> Option<String> {
     out.push_str(&assumptions(report, facts, until));
     out.push_str(&repeating(report, facts));
     Some(mute_commands(&out))
+}
+
+/// Returns the message of a line of a log, without its time and its level.
+pub fn message(line: &str) -> String {
+    crate::logs::message(line)
 }
 
 /// Returns the title: the server's own error if it has given one, and what the test has seen.
@@ -460,6 +481,9 @@ fn repeating(report: &Report, facts: &Facts) -> String {
     );
     if let Some(recipe) = &facts.recipe {
         let then = match facts.is_state {
+            true if !facts.experiments.is_empty() => {
+                "That records the servers' file operations anew, and starts them on what such a crash would leave."
+            }
             true => {
                 "That starts the servers on the data directories beside this file. They were built from a recording of the servers' file operations."
             }

@@ -8,7 +8,10 @@ use std::borrow::Borrow;
 
 use askama::Template;
 use base64::{Engine, engine::general_purpose::STANDARD};
-use checkers::cap::Partition;
+use checkers::{
+    cap::Partition,
+    durability::{LOST_WRITE, TAKEN_BACK},
+};
 use history::{ClockReading, Nanos};
 use sha2::{Digest, Sha256};
 
@@ -16,6 +19,7 @@ use crate::{
     Cell, Conclusion, Doubt, FindingView, LogLine, LogRow, LogsView, NodeLines, Report, Row,
     Window, availability, brief, cap, charts, circle, clocks, exercised,
     finding::rerun,
+    gist::{self, Gist, Picture},
     glossary, lanes, logs, messages,
     number::{count, grouped, list, nanos, percent, span},
     property, ribbon, text, timeline,
@@ -46,7 +50,14 @@ pub const MAX_PARTITIONS: usize = 50;
 
 /// Returns the page of a run.
 pub fn page(report: &Report) -> String {
+    page_with(report, None)
+}
+
+/// Returns the page of a run, which begins with the gist of a finding.
+pub fn page_with(report: &Report, gist: Option<&Gist>) -> String {
     Page {
+        lead: gist,
+        picture: gist.and_then(|it| it.picture(report)),
         r: report,
         cards: report
             .findings
@@ -89,6 +100,8 @@ pub(crate) fn hash(script: &str) -> String {
 #[template(path = "report.html")]
 struct Page<'a> {
     r: &'a Report,
+    lead: Option<&'a Gist>,
+    picture: Option<Picture<'a>>,
     cards: Vec<Card<'a>>,
     rest: Vec<&'a FindingView>,
     lanes: String,
@@ -134,6 +147,14 @@ fn card<'a>(report: &Report, view: &'a FindingView) -> Card<'a> {
     }
 }
 
+fn is_loss(view: &FindingView) -> bool {
+    let found = &view.finding;
+    !found.code.starts_with("lost")
+        && [LOST_WRITE, TAKEN_BACK]
+            .iter()
+            .any(|it| found.title.starts_with(it))
+}
+
 /// The functions that the template calls.
 impl Page<'_> {
     fn css_class(&self, c: &Conclusion) -> &'static str {
@@ -142,6 +163,48 @@ impl Page<'_> {
             Conclusion::Unknown => "unknown",
             Conclusion::Fail => "bad",
         }
+    }
+
+    fn plain(&self, text: &str) -> String {
+        crate::escape::inert(text, crate::escape::PROSE)
+    }
+
+    /// Returns the points of an explanation, without those that the steps of a cycle repeat.
+    fn points<'v>(&self, card: &Card<'v>) -> Vec<&'v str> {
+        let mut points = gist::points(&card.view.finding.explanation);
+        let is_step = |point: &&str| card.steps.iter().any(|step| point.contains(step.2));
+        if let (Some(first @ 1..), Some(last), Some(_)) = (
+            points.iter().position(is_step),
+            points.iter().rposition(is_step),
+            &card.circle,
+        ) {
+            points.drain(first..(last + 2).min(points.len()));
+        }
+        points
+    }
+
+    /// Returns as much of an explanation as fits below the picture.
+    fn opening(&self, view: &FindingView) -> String {
+        let mut length = 0;
+        let fits = |point: &&str| {
+            let is_first = length == 0;
+            length += point.len();
+            is_first || length < 320 && !is_loss(view)
+        };
+        Vec::from_iter(
+            gist::points(&view.finding.explanation)
+                .into_iter()
+                .take_while(fits),
+        )
+        .join(" ")
+    }
+
+    /// Returns the usual causes of an anomaly, unless the run points elsewhere. They are mostly those of a cluster.
+    fn usual(&self, view: &FindingView) -> Option<&'static str> {
+        let is_known = self.lead.is_some_and(|it| {
+            !it.faults.is_empty() && (self.r.meta.nodes.len() == 1 || !it.experiments.is_empty())
+        });
+        view.models.causes.filter(|_| !is_known && !is_loss(view))
     }
 
     fn n(&self, n: impl Borrow<u64>) -> String {
@@ -234,8 +297,15 @@ impl Page<'_> {
                 list(&reach.impossible)
             ));
         }
-        if !reach.open.is_empty() {
-            text.push_str(&format!(" Still possible: {}.", list(&reach.open)));
+        // Another finding of the run may rule out what this one leaves open.
+        let all = self.r.findings.iter().map(|it| &it.models);
+        let is_open = |model: &&String| {
+            all.clone()
+                .all(|it| !it.broken.contains(model) && !it.impossible.contains(model))
+        };
+        let open = Vec::from_iter(reach.open.iter().filter(is_open));
+        if !open.is_empty() {
+            text.push_str(&format!(" Still possible: {}.", list(&open)));
         }
         text
     }

@@ -1,5 +1,6 @@
 //! The result of a hunt, and its page: the bugs first, then what was tried. The page loads nothing and runs no script.
 
+mod account;
 mod covered;
 mod evidence;
 mod filesystems;
@@ -15,6 +16,7 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 
 pub use self::{
+    account::{Account, Unseen},
     covered::Covered,
     evidence::{Evidence, Ordeal},
     filesystems::{Trial, Trials},
@@ -71,6 +73,10 @@ pub struct Hunt {
     pub paces: BTreeMap<String, String>,
     /// Whether all runs used the same servers, with the data that earlier runs left.
     pub reuses_nodes: bool,
+    /// The harm and the cause of the bugs, by their ids.
+    pub accounts: BTreeMap<String, Account>,
+    /// The bugs of earlier hunts that this one has not seen.
+    pub unseen: Vec<Unseen>,
 }
 
 /// Warnings of one kind about the nodes: like lines in their logs, or failures that were excused and have like last words.
@@ -139,9 +145,9 @@ pub struct Cluster {
 /// Findings that probably have one cause.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Bug {
-    /// The id, which is the same in every hunt. It depends on the system and on the symptom, and not on the faults.
+    /// The id, which later hunts keep. In a record without accounts, it stands for a symptom, and else for a cause.
     pub id: Fingerprint,
-    /// The ids of further symptoms that came with the first.
+    /// The ids of the entries or symptoms that were joined with it.
     pub also: Vec<Fingerprint>,
     /// Whether the entry counts as a bug.
     pub standing: Standing,
@@ -240,6 +246,7 @@ impl Hunt {
             let is = |test: fn(&Trials) -> bool| self.trials(bug).is_some_and(test);
             (
                 bug.standing,
+                self.account(bug).map(|it| it.rank),
                 !is(Trials::have_shown),
                 is(Trials::are_in_vain),
             )
@@ -252,7 +259,13 @@ impl Hunt {
         let bugs = match (self.count(Standing::New), self.count(Standing::Known)) {
             (0, 0) => "no bug found".to_owned(),
             (0, _) => "no new bug found".to_owned(),
-            (n, _) => count(n, "bug", "bugs"),
+            (n, _) => {
+                let below = self
+                    .bugs
+                    .iter()
+                    .filter(|it| it.standing == Standing::New && self.above(it).is_some());
+                count(n - below.count() as u64, "bug", "bugs")
+            }
         };
         let version = short_digests(self.version.as_deref().unwrap_or_default());
         let found = format!("{bugs} in {} {version}", self.system);
@@ -290,7 +303,7 @@ impl Hunt {
 
     /// Returns the page. It belongs in a folder two levels below the folder of runs.
     pub fn page(&self, map: &Map) -> String {
-        let bugs = self.ranked();
+        let bugs = self.listed();
         let mut ways = Vec::from_iter(map.values().flat_map(BTreeMap::keys));
         ways.sort();
         ways.dedup();

@@ -119,7 +119,9 @@ impl Family {
     /// Returns the strongest models that a finding does not rule out.
     pub(crate) fn left_open(self, finding: &Finding) -> Vec<&'static str> {
         let mut open = self.models();
-        open.retain(|m| self.says(finding, m) == Says::Nothing);
+        open.retain(|m| {
+            self.says(finding, m) == Says::Nothing && !self.implies(m, &finding.property)
+        });
         let strongest = |m: &&str| !open.iter().any(|s| s != m && self.implies(s, m));
         open.iter().copied().filter(|m| strongest(m)).collect()
     }

@@ -150,7 +150,12 @@ fn result(report: &Report) -> String {
             let Some(first) = report.findings.first() else {
                 return String::new();
             };
-            let during = match first.during.iter().find(|d| d.verified) {
+            let mut verified = first.during.iter().filter(|d| d.verified);
+            let during = match verified.next() {
+                // Only experiments can tell which of several faults is to blame.
+                Some(_) if verified.next().is_some() => {
+                    format!(", amid {} faults", first.during.len())
+                }
                 Some(d) => format!(", while {} was active", d.label),
                 None => match first.during.first() {
                     Some(d) => format!(", while {} may have been active", d.label),

@@ -109,7 +109,12 @@ impl Page {
 fn head(page: &mut Page, report: &Report) {
     page.blocks(&[
         title(Told::Judged(report)),
-        format!("{}\n\n", markdown(&report.story)),
+        String::from_iter(
+            report
+                .sentence()
+                .map(|it| format!("**{}**\n\n", markdown(it))),
+        ),
+        format!("{}\n\n", markdown(report.paragraph())),
     ]);
     for cause in &report.causes {
         page.push(&format!(
@@ -229,7 +234,7 @@ fn many(page: &mut Page, runs: &[Told<'_>]) {
 fn run_row(run: Told<'_>) -> String {
     let what = match run {
         Told::Judged(report) => match (report.findings.first(), report.causes.first()) {
-            (Some(view), _) => view.finding.title.clone(),
+            (Some(view), _) => report.sentence().unwrap_or(&view.finding.title).to_owned(),
             (None, Some(cause)) => format!("{}: {}", cause.code, cause.text),
             (None, None) => "no violation found".to_owned(),
         },
@@ -268,7 +273,11 @@ fn details(report: &Report, view: &FindingView, run: Option<&str>) -> String {
 pub(crate) fn proof(report: &Report, view: &FindingView) -> String {
     let mut out = format!(
         "{}\n\n**When.** {}\n\n",
-        markdown(&view.finding.explanation),
+        match &crate::gist::points(&view.finding.explanation)[..] {
+            [one] => markdown(one),
+            points =>
+                Vec::from_iter(points.iter().map(|it| format!("- {}", markdown(it)))).join("\n"),
+        },
         markdown(&view.when)
     );
     for during in view.during.iter().take(10) {

@@ -21,6 +21,10 @@ pub(crate) const INDENT: usize = 5;
 pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> String {
     let mut out = String::new();
     headline(&mut out, report, style);
+    if let Some(sentence) = report.sentence() {
+        out.push('\n');
+        wrap(&mut out, sentence, 2, style);
+    }
     for view in report.findings.iter().take(MAX_FINDINGS) {
         out.push('\n');
         finding(&mut out, report, view, style);
@@ -83,7 +87,7 @@ pub fn card(report: &Report, number: usize, style: Style) -> Option<String> {
     let view = report.findings.iter().find(|f| f.number == number)?;
     let mut out = String::new();
     title(&mut out, view, style);
-    wrap(&mut out, &view.finding.explanation, INDENT, style);
+    explanation(&mut out, report, view, style);
 
     out.push('\n');
     section(&mut out, style, "When");
@@ -237,9 +241,19 @@ fn title(out: &mut String, view: &FindingView, style: Style) {
     ));
 }
 
+/// Below the sentence of a run, a long explanation is a list.
+fn explanation(out: &mut String, report: &Report, view: &FindingView, style: Style) {
+    match crate::gist::points(&view.finding.explanation) {
+        points if points.len() > 1 && report.sentence().is_some() => points
+            .iter()
+            .for_each(|it| wrap(out, &format!("- {it}"), INDENT, style)),
+        _ => wrap(out, &view.finding.explanation, INDENT, style),
+    }
+}
+
 fn finding(out: &mut String, report: &Report, view: &FindingView, style: Style) {
     title(out, view, style);
-    wrap(out, &view.finding.explanation, INDENT, style);
+    explanation(out, report, view, style);
     let during: Vec<&str> = view.during.iter().map(|d| d.sentence.as_str()).collect();
     match during.as_slice() {
         [] if report.meta.imported => {}

@@ -33,6 +33,13 @@ pub(crate) struct ReproArgs {
     /// Let the power fail on this filesystem: ext4 or xfs in an image, or simulated. Default: that of the run.
     #[arg(long, value_name = "NAME", value_parser = |word: &str| serde_yaml::from_str::<nemesis::Filesystem>(word))]
     pub(crate) filesystem: Option<nemesis::Filesystem>,
+    /// Change a value of the configuration, such as target.version=3.5.5. Can be repeated.
+    #[arg(long, value_name = "NAME=VALUE")]
+    pub(crate) set: Vec<String>,
+    /// Find the release in which the violation came or went: 3.5.0..3.5.9, or a list with commas. The two ends get up to --tries to
+    /// show it, and the others as many as its rate calls for.
+    #[arg(long, value_name = "FIRST..LAST", conflicts_with_all = ["first", "write"])]
+    pub(crate) bisect: Option<String>,
     /// Write the configuration, including the recorded faults, to a file, and run nothing.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["first", "json"])]
     pub(crate) write: Option<PathBuf>,
@@ -45,7 +52,7 @@ pub(crate) struct ReproArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Repeats the run with fewer and fewer faults: first without those that were not active at the \
-    violation, then with half of them, then with one fewer each time. After that it removes the server's settings, keys and clients. \
+    violation, then with half of them, then with one fewer each time. After that it tries weaker faults, and removes the server's settings, keys and clients. \
     A smaller run is kept if it shows the violation at least half as often as the whole run. At the end \
     it selects the calls that prove the violation.
 

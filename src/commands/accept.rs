@@ -4,8 +4,8 @@
 use std::io::BufRead;
 
 use reports::{
-    across::{Accepted, Baseline, Board, Fingerprint, Row},
-    escape::{VALUE, inert},
+    across::{Accepted, Board, Fingerprint, Row},
+    escape::{PROSE, VALUE, inert},
 };
 use subject::exit::{Exit, Failure};
 
@@ -14,12 +14,13 @@ use crate::{
     hunt,
     output::terminal::Terminal,
     publish::{baseline, index, rejudge},
+    recorded::{causes, remains::CRASH},
 };
 
 /// Accepts the given findings, or removes one entry from the baseline. With `--review`, asks the user what to accept and remove.
 pub(crate) fn accept(args: &AcceptArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let path = terminal.baseline();
-    let mut known = baseline::read(path)?;
+    let mut known = baseline::with_causes(path)?;
     let board = Board::new(&index::read(&terminal.store()?)?);
     if args.review {
         review(args, &mut known, &board, terminal)?;
@@ -27,7 +28,7 @@ pub(crate) fn accept(args: &AcceptArgs, terminal: &Terminal) -> Result<Exit, Fai
     }
     if let Some(print) = &args.remove {
         let print: Fingerprint = print.parse().map_err(Failure::usage)?;
-        if !known.remove(&print) {
+        if !known.entries.remove(&print) {
             return Err(Failure::usage(format!(
                 "{} has no entry {print}",
                 path.display()
@@ -37,17 +38,59 @@ pub(crate) fn accept(args: &AcceptArgs, terminal: &Terminal) -> Result<Exit, Fai
         terminal.print(&format!("removed: {print}\n"));
         return Ok(Exit::Pass);
     }
-    if let Some((system, bug)) = hunt::find(&args.what, &terminal.store()?, terminal) {
-        for print in [&bug.id].into_iter().chain(&bug.also) {
-            known.accept(entry(args, print, &system, &bug.title));
+    let store = terminal.store()?;
+    if let Some((record, bug)) = hunt::find(&args.what, &store, terminal) {
+        let (hunt, cause) = (&record.hunt, record.causes.get(&bug.id));
+        for print in [&bug.id]
+            .into_iter()
+            .chain(bug.also.iter().filter(|_| cause.is_none()))
+        {
+            known
+                .entries
+                .accept(entry(args, print, &hunt.system, hunt.sentence(&bug)));
         }
+        known
+            .causes
+            .extend(cause.map(|it| (bug.id.clone(), it.clone())));
         baseline::write(path, &known)?;
-        let title = inert(&bug.title, VALUE);
-        terminal.print(&format!("accepted: {}  {title}\n", bug.id));
+        terminal.print(&format!(
+            "accepted: {}  {}\n",
+            bug.id,
+            inert(hunt.sentence(&bug), PROSE)
+        ));
+        match cause {
+  None => terminal.say(&format!("{}\n", hunt::too_wide(&bug.id))),
+  Some(it) if !it.is_narrow() => terminal.say("this cause is wide: it covers any flaw that does the same harm after such faults\n"),
+  Some(_) => {}
+ }
+        for other in hunt.below(&bug) {
+            terminal.say(&format!(
+                "not accepted: {}, which is only perhaps the same\n",
+                other.id
+            ));
+        }
+        return Ok(Exit::Pass);
+    }
+    // Each run with crash states finds its causes, so it can be held against one.
+    if let Ok(dir) = store.resolve(&args.what)
+        && let Some(found) = causes::diagnosis(dir.path())
+            .filter(|it| it.cause.tested && dir.path().join(CRASH).exists())
+    {
+        let report = rejudge::run(&dir, terminal)?.report;
+        let (id, sentence) = (
+            found.cause.id(&report.meta.target),
+            report.sentence().unwrap_or_default(),
+        );
+        known
+            .entries
+            .accept(entry(args, &id, &report.meta.target, sentence));
+        known.causes.insert(id.clone(), found.cause);
+        baseline::write(path, &known)?;
+        terminal.print(&format!("accepted: {id}  {sentence}\n"));
         return Ok(Exit::Pass);
     }
     for row in chosen(args, &board, terminal)? {
-        known.accept(accepted(args, row));
+        known.entries.accept(accepted(args, row));
         terminal.print(&told(row));
     }
     baseline::write(path, &known)?;
@@ -125,7 +168,7 @@ fn told(row: &Row) -> String {
 /// Each answer is saved at once. The end of the input counts as `q` (quit).
 fn review(
     args: &AcceptArgs,
-    known: &mut Baseline,
+    known: &mut baseline::Known,
     board: &Board,
     terminal: &Terminal,
 ) -> Result<(), Failure> {
@@ -150,7 +193,7 @@ fn review(
             "accept {}?",
             told(row).trim_start_matches("accepted: ").trim_end()
         )) {
-            'y' => known.accept(accepted(args, row)),
+            'y' => known.entries.accept(accepted(args, row)),
             'n' => continue,
             _ => return Ok(()),
         }
@@ -163,7 +206,7 @@ fn review(
         .collect();
     for (print, why) in stale {
         match ask(format!("remove {print}  {why}?")) {
-            'y' => known.remove(&print),
+            'y' => known.entries.remove(&print),
             'n' => continue,
             _ => return Ok(()),
         };

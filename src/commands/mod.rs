@@ -2,6 +2,7 @@
 
 pub(crate) mod accept;
 pub(crate) mod adapter;
+mod bisect;
 pub(crate) mod campaign;
 mod campaign_report;
 mod capabilities;

@@ -15,6 +15,7 @@ use crate::{
 /// Repeats the run.
 pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let mut replay = Replay::of(&args.what, args.class.as_deref(), terminal)?;
+    replay.add_sets(&args.set)?;
     if let Some(filesystem) = args.filesystem {
         if !replay.loses_power() {
             return Err(Failure::usage(
@@ -29,6 +30,9 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
         terminal.say(&format!("wrote {}\n", file.display()));
         return Ok(Exit::Pass);
     }
+    if let Some(range) = &args.bisect {
+        return super::bisect::bisect(args, range, &replay, terminal);
+    }
     let signals = Signals::watch()?;
     terminal.say(&format!(
         "{}: {} tries of {} × {}, {}, looking for {}\n",
@@ -38,6 +42,7 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
         config.faults.name(),
         match config.schedule.crashes().and_then(|it| it.state.as_ref()) {
             Some(_) => "on the directories of its crash".to_owned(),
+            None if replay.is_of_crashes() => "each with a new recording".to_owned(),
             None if replay.story().is_some() => format!("{} each", replay.length()?),
             None => format!("{} each", config.run.time),
         },
@@ -52,6 +57,7 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
                 what,
                 dir,
                 took,
+                ..
             } => {
                 let hit = !hits.is_empty();
                 rate.add(hit);
@@ -88,6 +94,7 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
     }
     // Tries that end at the first hit, or that look for something else, give no rate for the run's bug report.
     if rate.tries > 0
+        && args.set.is_empty()
         && !args.first
         && !std::path::Path::new(&args.what).is_file()
         && args.class.is_none()

@@ -10,7 +10,7 @@ use crate::{
     args::ShrinkArgs,
     output::terminal::Terminal,
     process::signals::Signals,
-    publish::{baseline, index, rate::Rate, rejudge},
+    publish::{baseline, index, pages::PAGE, rate::Rate, rejudge},
     repeat::{
         replay::{Replay, lines_text},
         shrink::{Best, Search, Stop, size, sizes},
@@ -54,6 +54,25 @@ pub(crate) fn shrink(args: &ShrinkArgs, terminal: &Terminal) -> Result<Exit, Fai
     let store = terminal.store()?;
     index::render(&store, &baseline::read(terminal.baseline())?)?;
     let interrupted = signals.exit();
+    if let Some((dir, numbers)) = search
+        .best
+        .as_ref()
+        .map(|it| (it.shown.dir.clone(), it.shown.findings.clone()))
+    {
+        let (_, seen) = search.conclude(&whole, (&dir, &numbers), None)?;
+        let lines = seen
+            .diagnosis
+            .lines()
+            .into_iter()
+            .map(|line| format!("  {line}"));
+        let all = [seen.sentence()]
+            .into_iter()
+            .chain(lines)
+            .chain([format!("  report  {}", dir.path().join(PAGE).display())]);
+        terminal.say(&String::from_iter(
+            all.map(|line| reports::escape::inert(&line, 600) + "\n"),
+        ));
+    }
     let Some(best) = search.best else {
         terminal.print(&format!(
             "not reproduced: {} in {} with all the faults of the run, so there is nothing to shrink\n",
@@ -98,7 +117,7 @@ impl Best {
         ));
         self.calls(&to.with_extension("jsonl"), terminal)?;
         let class = match &self.replay.wanted.classes[..] {
-            [one] => format!(" --class {one}"),
+            [one] if !self.replay.is_of_crashes() => format!(" --class {one}"),
             _ => String::new(),
         };
         let file = shlex::try_quote(&to.display().to_string())

@@ -242,14 +242,7 @@ impl Layers {
         if args.cut_clients {
             self.cut_clients()?;
         }
-        for said in &args.set {
-            let (path, value) = said.split_once('=').ok_or_else(|| {
-                Failure::usage(format!(
-                    "--set {said}: expected NAME=VALUE, such as target.mode=quorum"
-                ))
-            })?;
-            self.set_by_flag(path.trim(), typed(path.trim(), value))?;
-        }
+        self.add_sets(&args.set)?;
         // These flags are settings of the workload. They come last, because `--set` or the target may choose another workload.
         let mut suited = self.clone();
         suited.suit_target();
@@ -267,6 +260,18 @@ impl Layers {
             self.set(&path, value, Origin::Flag(flag))?;
         }
         Ok(())
+    }
+
+    /// Applies the values of `--set`.
+    pub(crate) fn add_sets(&mut self, all: &[String]) -> Result<(), Failure> {
+        all.iter().try_for_each(|said| {
+            let (path, value) = said.split_once('=').ok_or_else(|| {
+                Failure::usage(format!(
+                    "--set {said}: expected NAME=VALUE, such as target.mode=quorum"
+                ))
+            })?;
+            self.set_by_flag(path.trim(), typed(path.trim(), value))
+        })
     }
 
     /// Sets a single value.

@@ -48,7 +48,7 @@ pub(crate) use self::{
     layers::{DEFAULTS, Layers, Origin},
     overlays::RecordedLayers,
     paths::read_adapter,
-    schedule::{CRASHES, STORY, SWEEP, Schedule, Sweep},
+    schedule::{CRASHES, STORY, SWEEP, Schedule, Sweep, can_be_read},
     sources::{EntryOf, Sources},
     suited::FOR_CRASHES,
     supervised::SupervisedConfig,

@@ -52,7 +52,10 @@ pub(super) fn resolve(dir: &Path, tree: &mut Value) -> Vec<String> {
         && registry::is_yaml(Path::new(name))
     {
         let file = dir.join(&*name).canonicalize().ok();
-        if let Some(whole) = file.or_else(|| copy_in(dir, name)) {
+        if let Some(whole) = file
+            .or_else(|| copy_in(dir, name))
+            .or_else(|| above(dir, name))
+        {
             *name = whole.display().to_string();
         }
         adapters.push(name.clone());
@@ -76,6 +79,21 @@ pub(super) fn resolve(dir: &Path, tree: &mut Value) -> Vec<String> {
         adapters.extend(profiles.values_mut().flat_map(|it| resolve(dir, it)));
     }
     adapters
+}
+
+/// Finds an adapter for the file of a bug that was moved from its run's folder to another one of the project.
+fn above(dir: &Path, name: &str) -> Option<PathBuf> {
+    let (name, dir) = (
+        name.strip_prefix("../../../../")?,
+        Path::new(".").join(dir).canonicalize().ok()?,
+    );
+    // An adapter has commands, so one outside the project is not taken.
+    let here = std::env::current_dir().ok()?;
+    let own = dir
+        .ancestors()
+        .filter(|it| *it == dir || it.starts_with(&here));
+    own.map(|it| it.join(name))
+        .find_map(|it| it.canonicalize().ok())
 }
 
 /// Finds the copy of the adapter's file `name` in a run's directory. It is in a subfolder if the file names paths with `..`.
@@ -154,6 +172,34 @@ impl Layers {
             }
         }
         layers
+    }
+
+    /// Takes the program, the paths and the secrets of another configuration. A record lacks them, or has those of its own day.
+    pub(crate) fn relocate_to(&mut self, other: &Self) {
+        fn restore(tree: &mut Value, other: &Value) {
+            match tree {
+                Value::Mapping(map) => map
+                    .iter_mut()
+                    .for_each(|(key, it)| restore(it, &other[key])),
+                Value::String(text) if text.contains(files::secrets::BLOT) => {
+                    tree.clone_from(other)
+                }
+                _ => {}
+            }
+        }
+        restore(&mut self.tree, &other.tree);
+        for key in PATHS
+            .into_iter()
+            .chain(["target.adapter", "target.version"])
+        {
+            match key.split('.').try_fold(&other.tree, Value::get) {
+                Some(value) => {
+                    *key.split('.')
+                        .fold(&mut self.tree, |tree, key| &mut tree[key]) = value.clone()
+                }
+                None => self.unset(&Vec::from_iter(key.split('.'))),
+            }
+        }
     }
 
     /// Changes the adapter to its copy in a run's directory, unless the recorded path still leads to the adapter `name`. Returns the

@@ -12,7 +12,7 @@ use serde::{
 };
 
 use super::{Config, LabChoice};
-use crate::registry;
+use crate::{cause::Cause, registry};
 
 /// The word and the key that ask for crash states.
 pub(crate) const CRASHES: &str = "crashes";
@@ -61,6 +61,8 @@ pub(crate) struct Crashes {
     pub(crate) rounds: Option<std::num::NonZeroU32>,
     /// The folder of a run. Only its state is tried, and nothing is recorded.
     pub(crate) state: Option<PathBuf>,
+    /// The cause of a bug. Its states come first, and the run ends when it is found.
+    pub(crate) cause: Option<Cause>,
 }
 
 impl Default for Crashes {
@@ -70,6 +72,7 @@ impl Default for Crashes {
             labs: None,
             rounds: None,
             state: None,
+            cause: None,
         }
     }
 }
@@ -211,20 +214,12 @@ impl Config {
                 "faults",
                 &format!("a story takes only {}", KINDS.map(Kind::word).join(", ")),
             ),
-            Schedule::Story(_)
-                if !subject::named(workload)
-                    .ok()?
-                    .workload?
-                    .driven
-                    .can_be_read() =>
-            {
-                bad(
-                    "workload",
-                    &format!(
-                        "a story reads all data after each step, which {workload} cannot; use register, set-full or list-append"
-                    ),
-                )
-            }
+            Schedule::Story(_) if !can_be_read(workload) => bad(
+                "workload",
+                &format!(
+                    "a story reads all data after each step, which {workload} cannot; use register, set-full or list-append"
+                ),
+            ),
             Schedule::Crashes(_) | Schedule::Story(_) => None,
             Schedule::Sweep(sweep) => {
                 let own = registry::find(&self.target.adapter)?.client_options();
@@ -253,6 +248,11 @@ impl Config {
             }
         }
     }
+}
+
+/// Returns whether all data of a workload can be read without changing it.
+pub(crate) fn can_be_read(workload: &str) -> bool {
+    subject::named(workload).is_ok_and(|it| it.workload.is_some_and(|it| it.driven.can_be_read()))
 }
 
 /// A map whose first key has been read.

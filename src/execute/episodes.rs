@@ -100,6 +100,11 @@ fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Re
         all_read: false,
     };
     let (mut tally, mut written) = (Tally::default(), Ok(()));
+    let untold = |why: String| {
+        if let Story::Written(_) = story {
+            watch.record(&Remark::Untold { why });
+        }
+    };
     let mut goes_on = scene.open();
     while goes_on
         && written.is_ok()
@@ -107,10 +112,14 @@ fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Re
         && let Some(step) = scene.director.step(began.elapsed() < stage.time())
     {
         if step.needs_switch() && !has_switch {
+            untold(format!(
+                "the step `{step}` was left out, because only a lab of the run's own has a switch"
+            ));
             continue;
         }
         let acted = scene.director.act(step);
         let Ok((told, nodes)) = acted.inspect_err(|why| {
+            untold(format!("the story ended early, because {why}"));
             watch
                 .ui
                 .warn(&format!("the story ends here, because {why}"))
@@ -125,6 +134,7 @@ fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Re
         goes_on = scene.call(&told, &nodes);
     }
     if !goes_on && !is_over() {
+        untold("the story ended early, because the cluster was not well".to_owned());
         watch
             .ui
             .note("the story ends here, because the cluster is not well");
@@ -167,10 +177,7 @@ impl Scene<'_> {
     fn open(&mut self) -> bool {
         let all = self.director.running();
         let is_ready = self.writes(&all, self.stage.settle);
-        let workload = subject::named(self.stage.config.workload.0)
-            .ok()
-            .and_then(|it| it.workload);
-        self.all_read = workload.is_some_and(|it| it.driven.can_be_read())
+        self.all_read = crate::config::can_be_read(self.stage.config.workload.0)
             && self.unread(&all, self.director.failover()).is_none();
         is_ready
     }
@@ -305,7 +312,15 @@ impl Scene<'_> {
         }
         let mut first = None;
         loop {
-            let digests = watch.system.replicas()?.digests(&watch.cluster).ok()?;
+            let digests = match watch.system.replicas()?.digests(&watch.cluster) {
+                Ok(digests) => digests,
+                // A server that has just started may give none yet. If that lasts, the end of the run says so.
+                Err(_) if began.elapsed() < self.director.failover() => {
+                    std::thread::sleep(AGAIN.0);
+                    continue;
+                }
+                Err(_) => return None,
+            };
             if !health::differing(&digests).is_empty() && watch.differs(&self.stage.enough) {
                 return Some(Lack::Health);
             }

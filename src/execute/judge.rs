@@ -9,6 +9,7 @@ use subject::{exit::Failure, judge::Circumstances};
 use crate::{
     process::{bug_report, signals::Signals},
     publish::pages,
+    recorded::causes,
 };
 
 /// Checks the recorded history, and returns the report. Also returns a message if some results could not be written to disk.
@@ -25,7 +26,10 @@ pub(super) fn judge(
             bug_report::fail_point("check");
             let judged = subject::run(run.path(), circumstances)?;
             let unwritten = pages::minimal(&run, &judged).err();
-            Ok((judged.report, unwritten.map(|failure| failure.message)))
+            Ok((
+                causes::told(run.path(), judged.report),
+                unwritten.map(|failure| failure.message),
+            ))
         });
         // If the user skipped the check, nobody receives the result.
         let _ = send.send(judged.and_then(|judged| judged));

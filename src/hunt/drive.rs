@@ -1,6 +1,8 @@
 //! Carries out a hunt. Each job is a thread that runs one cluster after the other, and confirms the bugs that it finds. When
 //! the search has ended, the jobs shrink them.
 
+mod triage;
+
 use std::{
     path::PathBuf,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -22,7 +24,8 @@ use subject::{
 };
 
 use super::{
-    examine::{self, Task},
+    earlier::{self, Earlier},
+    examine::Task,
     leads,
     record::{self, Record},
     room::{JOBS, Room},
@@ -38,13 +41,9 @@ use crate::{
     execute::{random, seed_text},
     output::terminal::Terminal,
     process::{idle::Idle, signals::Signals},
-    publish::{baseline, index},
+    publish::{baseline, ci::Ci, index},
     registry,
-    repeat::{
-        launch,
-        outcome::{Outcome, Symptom},
-        shrink::discard,
-    },
+    repeat::{launch, outcome::Outcome, shrink::discard},
 };
 
 /// The name of the folder in which the runs of hunts are, in place of the names of their faults.
@@ -57,8 +56,6 @@ const SHORTEST: Duration = Duration::from_secs(3);
 const GRACE: Duration = Duration::from_secs(60);
 /// The number of clusters that are chosen for the evidence of a pass, if a quarter of the budget has brought none.
 const URGED: u32 = 3;
-/// Confirming bugs gets one part in so many of the budget while the search lasts. Shrinking them gets as much after it.
-const EXAMINING: u32 = 10;
 /// The time over which idle processors are counted.
 const LOOK: Duration = Duration::from_secs(1);
 /// How often the live line is drawn.
@@ -109,6 +106,9 @@ struct State {
     waiting: Vec<Task>,
     /// The time of the hunt at which that must end. It is set when the first of them is taken.
     closing: Option<Duration>,
+    /// The number of earlier bugs that jobs have begun to try, and of those that they are trying now.
+    retried: usize,
+    retrying: usize,
     /// The error that ends the hunt.
     failure: Option<Failure>,
     /// Whether a run has met a bug in schism.
@@ -146,7 +146,7 @@ pub(crate) fn drive(terms: &Terms<'_>, terminal: &Terminal) -> Result<Exit, Fail
 impl<'a> Drive<'a> {
     fn new(terms: &'a Terms<'a>, terminal: &'a Terminal) -> Result<Self, Failure> {
         let store = terminal.store()?;
-        let known = (baseline::read(terminal.baseline())?, baseline::today());
+        let known = baseline::with_causes(terminal.baseline())?;
         let mut hunt = Hunt::default();
         hunt.started = Utc::now();
         hunt.id = suite_id(hunt.started, &run_suffix(hunt.started, random()?))?;
@@ -179,8 +179,13 @@ impl<'a> Drive<'a> {
         hunt.upgrade_to = swarm.release("upgrade_to").map(str::to_owned);
         let chosen = ["version", "binaries", "image"].map(|option| swarm.release(option));
         let release = chosen.into_iter().flatten().next();
-        let record = Record::new(hunt, release.unwrap_or_default().to_owned());
+        let mut record = Record::new(hunt, release.unwrap_or_default().to_owned());
         let mut earlier = record::read_all(&store, terminal);
+        record.given = earlier::given(&terms.layers);
+        let (bugs, known) = (
+            Earlier::among(&earlier, &record, |id| known.find(id).is_some()),
+            known.of(&record.hunt.system),
+        );
         earlier.retain(|other| other.is_like(&record));
         let began = Instant::now();
         let screen = Screen::new(&terms.args.run, terminal, began);
@@ -197,8 +202,10 @@ impl<'a> Drive<'a> {
             record.hunt.id,
         ));
         swarm.limits().iter().for_each(|it| screen.note(it));
+        let mut tally = Tally::new(record, seed, &earlier, (known, baseline::today()));
+        tally.earlier = bugs;
         let state = State {
-            tally: Tally::new(record, seed, &earlier, known),
+            tally,
             doing: vec![String::new(); jobs as usize],
             room: Room {
                 memory: headroom::left().map(|left| (left, left)),
@@ -209,6 +216,8 @@ impl<'a> Drive<'a> {
             examining: Duration::ZERO,
             waiting: Vec::new(),
             closing: None,
+            retried: 0,
+            retrying: 0,
             failure: None,
             own_bug: false,
         };
@@ -229,15 +238,23 @@ impl<'a> Drive<'a> {
     fn work(&self, job: usize) -> Result<(), Failure> {
         loop {
             self.await_room();
-            let has_worked = self.next().and_then(|plan| match plan {
-                Some(plan) => self.search(job, &plan).map(|()| true),
-                None => self.shrink(job),
-            });
+            let has_worked = self.turn(job);
             self.doing(job, String::new());
             self.state().room.jobs -= 1;
             if !has_worked? {
                 return Ok(());
             }
+        }
+    }
+
+    /// Does the next piece of work. Returns false if there is none.
+    fn turn(&self, job: usize) -> Result<bool, Failure> {
+        if self.retry(job)? {
+            return Ok(true);
+        }
+        match self.next()? {
+            Some(plan) => self.search(job, &plan).map(|()| true),
+            None => self.shrink(job),
         }
     }
 
@@ -267,7 +284,7 @@ impl<'a> Drive<'a> {
             true => budget.min(self.began.elapsed() + self.state().tally.crashing.left(budget)),
             false => budget,
         };
-        let outcome = self.run(job, (&plan.layers, plan.seed), until, &is_needless)?;
+        let mut outcome = self.run(job, (&plan.layers, plan.seed), until, &is_needless)?;
         self.state().halves.end(plan.replicates(), outcome.took);
         if shares {
             let (mut state, seconds) = (
@@ -286,31 +303,22 @@ impl<'a> Drive<'a> {
         }
         // What the run has found counts, even if the hunt cannot go on.
         let healed = self.healed(&outcome);
+        for (symptom, dir) in outcome.symptoms.iter_mut().zip(outcome.dir.iter().cycle()) {
+            symptom.bug = self.attribute(job, dir, symptom);
+        }
         let others = outcome.others(&self.store)?;
         let (mut open, ended) = (Vec::new(), began + outcome.took.as_secs_f64());
         for (outcome, began) in [(&outcome, began)]
             .into_iter()
             .chain(others.iter().map(|it| (it, ended)))
         {
-            let counted = self.count(plan, began, outcome, healed.is_ok());
-            open.push(counted.map(|bugs| (outcome, bugs)));
+            open.push(self.count(plan, began, outcome, healed.is_ok()));
         }
-        for (outcome, bugs) in healed.and(open.into_iter().collect::<Result<Vec<_>, _>>())? {
-            for ((bug, symptom), dir) in bugs.into_iter().zip(outcome.dir.iter().cycle()) {
-                let episode = outcome.moments.episode_before(symptom.finding.until);
-                let task = Task {
-                    bug,
-                    dir: dir.clone(),
-                    symptom: symptom.clone(),
-                    episode: episode.map(|episode| episode.from),
-                    options: plan.options.clone(),
-                    tries: self.terms.args.tries,
-                    confirmed: None,
-                };
-                self.confirm(job, task)?;
-            }
-        }
-        Ok(())
+        let tasks = healed.and(open.into_iter().collect::<Result<Vec<_>, _>>())?;
+        tasks
+            .into_iter()
+            .flatten()
+            .try_for_each(|task| self.confirm(job, task))
     }
 
     /// Draws the next cluster, unless the hunt is over.
@@ -407,15 +415,15 @@ impl<'a> Drive<'a> {
         }
     }
 
-    /// Counts and shows a run. Returns the bugs to examine, each with its symptom in this run. The folder of a run that is not `healed`
+    /// Counts and shows a run. Returns the bugs to examine. The folder of a run that is not `healed`
     /// is always kept.
-    fn count<'o>(
+    fn count(
         &self,
         plan: &Plan,
         began: f64,
-        outcome: &'o Outcome,
+        outcome: &Outcome,
         healed: bool,
-    ) -> Result<Vec<(usize, &'o Symptom)>, Failure> {
+    ) -> Result<Vec<Task>, Failure> {
         let dir = outcome.dir.as_ref();
         let leads = dir.map(|dir| leads::of(dir.path(), &outcome.warnings));
         let mut state = self.state();
@@ -442,7 +450,9 @@ impl<'a> Drive<'a> {
         self.screen.emit("cluster", json!(cluster));
         let mut open = Vec::new();
         for (filed, symptom) in filed.iter().zip(&outcome.symptoms) {
-            let bug = &hunt.bugs[filed.bug];
+            let Some(bug) = state.tally.record.bug(&filed.bug) else {
+                continue;
+            };
             let after = Vec::from_iter(
                 symptom
                     .after
@@ -455,7 +465,18 @@ impl<'a> Drive<'a> {
                 "workload": plan.workload, "nodes": plan.nodes, "cluster": plan.what, "way": plan.way(), "run": cluster.run,
             });
             self.screen.emit("finding", event);
-            open.extend(filed.examine.then_some((filed.bug, symptom)));
+            let episode = outcome
+                .moments
+                .episode_before(symptom.first_suspect.unwrap_or(symptom.finding.until));
+            open.extend(dir.filter(|_| filed.examine).map(|dir| Task {
+                bug: filed.bug.clone(),
+                dir: dir.clone(),
+                symptom: symptom.clone(),
+                episode: episode.map(|it| it.from),
+                options: plan.options.clone(),
+                tries: self.terms.args.tries,
+                confirmed: None,
+            }));
         }
         let broken = hunt.clusters.iter().rev();
         if broken.take_while(|it| it.verdict == Ending::Error).count() >= PATIENCE {
@@ -471,100 +492,9 @@ impl<'a> Drive<'a> {
         written.map(|()| open)
     }
 
-    /// Tries a bug again until it has come once more, and leaves the rest until the search has ended.
-    fn confirm(&self, job: usize, mut task: Task) -> Result<(), Failure> {
-        let (began, budget) = (Instant::now(), self.terms.budget);
-        let mut state = self.state();
-        if self.is_over(&state) && task.tries > 0 {
-            state.waiting.push(task);
-            return Ok(());
-        }
-        let share = budget * self.terms.jobs.unwrap_or(1) / EXAMINING;
-        let allowed = share.saturating_sub(state.examining).min(self.left());
-        // Other jobs may find bugs meanwhile.
-        state.examining += allowed / 2;
-        drop(state);
-        let examined = self.examine(job, &mut task, (began + allowed, true), budget);
-        let mut state = self.state();
-        state.examining = state.examining - allowed / 2 + began.elapsed();
-        if task.tries > 0 {
-            state
-                .waiting
-                .retain(|other| other.bug != task.bug || other.confirmed.is_some());
-            let is_first = state.waiting.iter().all(|other| other.bug != task.bug);
-            state.waiting.extend(is_first.then_some(task));
-        }
-        examined
-    }
-
-    /// Shrinks a bug after the search. Returns false if there is none, or no time.
-    fn shrink(&self, job: usize) -> Result<bool, Failure> {
-        let (mut state, now, budget) = (self.state(), self.began.elapsed(), self.terms.budget);
-        if state.waiting.is_empty() || state.failure.is_some() {
-            return Ok(false);
-        }
-        let until = *state
-            .closing
-            .get_or_insert(budget.max(now + budget / EXAMINING));
-        // Bugs that have not come again come first, because that decides whether they count.
-        state.waiting.sort_by_key(|task| task.confirmed.is_some());
-        let mut task = state.waiting.remove(0);
-        let allowed = until.saturating_sub(now) / (1 + state.waiting.len() as u32 / 2);
-        drop(state);
-        self.examine(job, &mut task, (Instant::now() + allowed, false), until)
-            .map(|()| true)
-    }
-
-    /// Examines a bug, and shows the result. No try goes on after the time `until` of the hunt.
-    fn examine(
-        &self,
-        job: usize,
-        task: &mut Task,
-        terms: (Instant, bool),
-        until: Duration,
-    ) -> Result<(), Failure> {
-        let made = std::cell::Cell::new(0);
-        let run = |layers: &Layers, seed: Seed| -> Result<Option<Outcome>, Failure> {
-            if self.signals.exit().is_some() || self.began.elapsed() >= until {
-                return Ok(None);
-            }
-            made.set(made.get() + 1);
-            let (title, made) = (&task.symptom.finding.title, made.get());
-            let doing = if terms.1 { "repeating" } else { "shrinking" };
-            self.doing(job, format!("{doing}, try {made}: {title}"));
-            let outcome = self.run(job, (layers, seed), until, &|| false)?;
-            self.healed(&outcome).map(|()| Some(outcome))
-        };
-        let Some(examined) = examine::examine(task, terms, &run, &self.aside()).transpose() else {
-            return Ok(());
-        };
-        let mut state = self.state();
-        let hunt = &mut state.tally.record.hunt;
-        if let Ok(examined) = &examined {
-            examined.enter(hunt, task.bug, task.confirmed.is_some());
-            task.confirmed = examined.confirmed();
-        }
-        let bug = &hunt.bugs[task.bug];
-        let failure = examined.map_or_else(Some, |examined| examined.failure);
-        if let Some(failure) = &failure {
-            let why = inert(&failure.message, 500);
-            let warning = format!("⚠ {} was not examined to the end: {why}\n", bug.id);
-            self.screen.say(&warning);
-        }
-        self.screen.emit("bug", json!(bug));
-        let (title, rate) = (inert(&bug.title, 200), hunt.rate(bug));
-        let trials = hunt
-            .trials(bug)
-            .map(|it| format!("; {}", inert(&it.words(), 500)));
-        let (word, rate) = (bug.standing.word(), rate + &trials.unwrap_or_default());
-        self.screen
-            .note(&format!("         {word} {}: {title}; {rate}", bug.id));
-        self.save(&mut state)?;
-        failure.filter(|_| !self.disposable).map_or(Ok(()), Err)
-    }
-
     fn conclude(&self) -> Result<Exit, Failure> {
         let mut state = self.state();
+        state.tally.regroup();
         let failure = state.failure.take();
         let signal = self.signals.exit();
         let mut found = match (state.tally.conclude(), &failure) {
@@ -591,13 +521,28 @@ impl<'a> Drive<'a> {
         }
         let exit = exit(found);
         let hunt = &state.tally.record.hunt;
-        let mut bugs = hunt.ranked();
+        let mut bugs = hunt.listed();
         bugs.sort_by_key(|bug| std::cmp::Reverse(bug.standing));
         let runs = self.terminal.runs();
         let mut text = String::from_iter(
             bugs.iter()
                 .map(|bug| format!("\n{}", screen::entry(hunt, bug, runs))),
         );
+        for bug in bugs.iter().filter(|it| state.tally.accepts_symptom(&it.id)) {
+            text += &format!("\n! {}\n", screen::too_wide(&bug.id));
+        }
+        for old in &hunt.unseen {
+            text += &format!(
+                "\n{}\n",
+                inert(
+                    &format!("· {} {}  {}", old.words(), old.id, old.sentence),
+                    600
+                )
+            );
+        }
+        if let Err(why) = Ci::choose(self.terms.args.run.ci).summarize(&hunt.summary()) {
+            text += &format!("⚠ {why}\n");
+        }
         if let Some(failure) = failure {
             text.push_str(&format!(
                 "\nstopped early: {}\n",
@@ -636,6 +581,7 @@ impl<'a> Drive<'a> {
             "moments": state.tally.memory.moments.len(), "bugs": hunt.bugs,
             "stopped": hunt.stopped, "covered": hunt.covered, "leads": hunt.leads,
             "filesystems": hunt.filesystems, "lacks": hunt.lacks(),
+            "accounts": hunt.accounts, "causes": state.tally.record.causes, "unseen": hunt.unseen,
         });
         self.screen.emit("verdict", verdict);
         // The overview still lists the runs that were deleted.
@@ -649,6 +595,7 @@ impl<'a> Drive<'a> {
     /// Writes the record and the page, and returns the path of the page.
     fn save(&self, state: &mut State) -> Result<PathBuf, Failure> {
         let tally = &mut state.tally;
+        tally.regroup();
         tally.record.hunt.seconds = self.began.elapsed().as_secs_f64();
         tally.record.drawn.clone_from(&tally.deck.drawn);
         tally.record.write(&self.store, &tally.memory)

@@ -1,24 +1,28 @@
-//! Repeats a new bug on fresh clusters, makes it smaller, tries it on real filesystems, and writes its `schism.yaml` and `bug.md`.
+//! Repeats a new bug on fresh clusters, finds its cause, tries it on real filesystems, and writes its `schism.yaml` and `bug.md`.
 
-use std::time::Instant;
+use std::{path::Path, time::Instant};
 
-use checkers::Finding;
-use generator::Seed;
 use history::Nanos;
 use nemesis::Filesystem;
-use reports::hunt::{Hunt, Standing, Trial, Trials};
+use reports::{
+    FindingEntry,
+    across::Fingerprint,
+    escape::{PROSE, inert},
+    hunt::{Standing, Trial, Trials},
+};
 use runner::store::RunDir;
 use subject::exit::Failure;
 
-use super::record::path_of;
+use super::{record::path_of, tally::Tally};
 use crate::{
-    config::{DEFAULT_FILE, Layers},
+    cause::{Cause, Sighting},
+    config::DEFAULT_FILE,
     output::terminal::Terminal,
-    publish::{bug, rate::Rate, rejudge},
+    publish::{bug, rate::Rate},
     repeat::{
-        outcome::{Outcome, Symptom},
+        outcome::Symptom,
         replay::{Replay, Tried},
-        shrink::{Best, Search, Stop, discard},
+        shrink::{Attempt, Search, Stop, discard},
     },
 };
 
@@ -27,13 +31,9 @@ const CAUSES: usize = 2;
 /// The number of tries on each real filesystem, and at normal pace.
 const ON_EACH: usize = 2;
 
-/// A function that makes a run. It returns `None` if the user has stopped the hunt.
-type Run<'a> = dyn Fn(&Layers, Seed) -> Result<Option<Outcome>, Failure> + 'a;
-
 /// A bug to examine.
 pub(super) struct Task {
-    /// Its position among the bugs of the hunt.
-    pub(super) bug: usize,
+    pub(super) bug: Fingerprint,
     /// The run that showed it.
     pub(super) dir: RunDir,
     pub(super) symptom: Symptom,
@@ -53,7 +53,8 @@ pub(super) struct Examined {
     /// The run with the bug's files.
     dir: RunDir,
     /// The finding with which its `bug.md` begins.
-    shown: Option<Finding>,
+    shown: FindingEntry,
+    seen: Sighting,
     recipe: String,
     moments: Vec<String>,
     /// The tries on real filesystems, if the bug needs a power failure.
@@ -67,30 +68,18 @@ pub(super) struct Examined {
 /// Examines a bug until there is nothing left to take away, or no time. The tries on real filesystems may come after the `deadline`. If
 /// that `is_brief`, it ends as soon as the bug has come again. Returns `None` if nothing is added to what was known.
 pub(super) fn examine(
-    task: &Task,
+    (task, known): (&Task, Option<Cause>),
     (deadline, is_brief): (Instant, bool),
-    run: &Run<'_>,
+    attempt: &Attempt<'_>,
     terminal: &Terminal,
 ) -> Result<Option<Examined>, Failure> {
     let first = task.symptom.finding.number;
     let whole = Replay::of(&format!("{}/{first}", task.dir.id()), None, terminal)?;
-    let attempt = |replay: &Replay| -> Result<Tried, Failure> {
-        let (layers, seed) = replay.parts();
-        let Some(outcome) = run(layers, seed)? else {
-            return Ok(Tried::Interrupted);
-        };
-        let tried = replay.judge(&outcome)?;
-        match (&tried, &outcome.dir) {
-            (Tried::Broken(_) | Tried::Interrupted, Some(dir)) => discard(dir, terminal)?,
-            (Tried::Judged { .. }, _) | (_, None) => {}
-        }
-        Ok(tried)
-    };
     // The tries at normal pace are slow, and must not be left without time.
     let is_paced = whole.config()?.pace().is_some() && !is_brief;
     let deadline =
         deadline - deadline.saturating_duration_since(Instant::now()) / 2 * u32::from(is_paced);
-    let mut search = Search::new(terminal, &attempt, task.tries, deadline);
+    let mut search = Search::new(terminal, attempt, task.tries, deadline);
     search.is_brief = is_brief;
     let failure =
         match (task.tries > 0).then(|| search.confirm(&whole, task.episode, &task.options)) {
@@ -109,28 +98,28 @@ pub(super) fn examine(
         tries: search.made,
     };
     let is_state = whole.is_of_crashes();
-    let (mut replay, rate, dir, number) = match search.best {
-        // Its tries start on the directories of the first run.
-        Some(best) if is_state => {
-            discard(&best.shown.dir, terminal)?;
-            (whole, best.rate, task.dir.clone(), Some(first))
-        }
-        Some(Best {
-            replay,
-            rate,
-            shown,
-        }) => (replay, rate, shown.dir, shown.findings.first().copied()),
-        None => (whole, missed, task.dir.clone(), Some(first)),
+    // The first run has the experiments on a crash state.
+    let (dir, numbers) = match search.best.as_ref().filter(|_| !is_state) {
+        Some(best) => (best.shown.dir.clone(), best.shown.findings.clone()),
+        None => (task.dir.clone(), vec![first]),
     };
-    let is_simulated =
-        replay.config()?.run.filesystem == Filesystem::Simulated && !is_state && !is_brief;
+    let (shown, seen) = search.conclude(&whole, (&dir, &numbers), known.as_ref())?;
+    if let Some(best) = search.best.as_ref().filter(|_| is_state) {
+        discard(&best.shown.dir, terminal)?;
+    }
+    let (mut replay, rate) = search
+        .best
+        .map_or((whole, missed), |best| (best.replay, best.rate));
+    let is_simulated = replay.config()?.run.filesystem == Filesystem::Simulated
+        && (!is_state || seen.cause().tested)
+        && !is_brief;
     let trials =
         (rate.hits > 0 && failure.is_none() && is_simulated && replay.loses_power()).then(|| {
             let mut trials = Trials::default();
             let each = Filesystem::REAL.iter();
             trials
                 .0
-                .extend(each.map(|it| trial(replay.on(*it), *it, &attempt, terminal)));
+                .extend(each.map(|it| trial(replay.on(*it), *it, attempt, terminal)));
             trials
         });
     let pace = replay
@@ -139,37 +128,35 @@ pub(super) fn examine(
         .filter(|_| rate.hits > 0 && failure.is_none());
     let paces = pace.map(|pace| match is_brief {
         true => format!(" at pace {pace}; not yet tried at normal pace"),
-        false => at_normal_pace(&replay, pace, &attempt, terminal),
+        false => at_normal_pace(&replay, pace, attempt, terminal),
     });
-    let report = rejudge::run(&dir, terminal)?.report;
-    let shown = report.findings.iter().find(|it| Some(it.number) == number);
-    let shown = shown.map(|it| it.finding.clone());
-    // A fault that began after the violation has not caused it.
-    if let (Some(finding), Ok(mut lines)) = (&shown, replay.script()) {
-        let all = lines.len();
-        lines.retain(|it| it.at.is_none_or(|at| at.0 <= finding.until.since(Nanos(0))));
-        if lines.len() < all {
-            replay.set_script(lines)?;
-        }
-    }
+    replay.end_at(shown.until)?;
+    let repeat = match rate.repeats() {
+        1 => String::new(),
+        times => format!("repeat: {times}\n"),
+    };
+    let text = |file: &Path| {
+        Ok::<_, Failure>(format!(
+            "# {}\n{repeat}{}",
+            inert(&seen.sentence(), PROSE),
+            replay.recipe(file)?
+        ))
+    };
     let learned = bug::Learned {
         rate: Some(rate),
         paces: paces.clone(),
-        recipe: Some(replay.recipe(&bug::recipe_file(&dir))?),
+        recipe: Some(text(&bug::recipe_file(&dir))?),
         trials: trials.clone().unwrap_or_default().0,
     };
-    let recipe = replay.recipe(&dir.path().join(DEFAULT_FILE))?;
+    let recipe = text(&dir.path().join(DEFAULT_FILE))?;
     dir.write_text(DEFAULT_FILE, &recipe)?;
-    bug::rewrite(&dir, number, learned, terminal)?;
-    let mut moments = if is_state {
-        Vec::new()
-    } else {
-        replay.moments()?
-    };
+    bug::rewrite(&dir, Some(shown.number), learned, terminal)?;
+    let mut moments = replay.moments()?;
     if rate.hits == 0 || moments.len() > CAUSES {
         moments.clear();
     }
     Ok(Some(Examined {
+        seen,
         rate,
         dir,
         shown,
@@ -180,8 +167,6 @@ pub(super) fn examine(
         failure,
     }))
 }
-
-type Attempt<'a> = dyn Fn(&Replay) -> Result<Tried, Failure> + 'a;
 
 /// Tries a bug on a real filesystem.
 fn trial(
@@ -242,9 +227,13 @@ impl Examined {
         (self.rate.hits > 0).then(|| self.dir.clone())
     }
 
-    /// Writes the result into the entry of the bug at this position. It `replaces` an earlier result whose run is gone.
-    pub(super) fn enter(&self, hunt: &mut Hunt, bug: usize, replaces: bool) {
-        let bug = &mut hunt.bugs[bug];
+    /// Writes the result into the entry of a bug. It `replaces` an earlier result whose run is gone.
+    pub(super) fn enter(&self, tally: &mut Tally, id: &Fingerprint, replaces: bool) {
+        let hunt = &mut tally.record.hunt;
+        // It may have turned out to be a part of another.
+        let Some(bug) = hunt.bugs.iter_mut().find(|it| it.id == *id) else {
+            return;
+        };
         // Another job may have confirmed the bug meanwhile.
         if self.rate.hits < bug.hits && !replaces {
             return;
@@ -256,10 +245,8 @@ impl Examined {
         hunt.paces
             .extend(self.paces.clone().map(|it| (bug.id.to_string(), it)));
         bug.run = path_of(&self.dir);
-        if let Some(shown) = &self.shown {
-            (bug.title, bug.explanation) = (shown.title.clone(), shown.explanation.clone());
-            bug.code.clone_from(&shown.code);
-        }
+        (bug.title, bug.explanation) = (self.shown.title.clone(), self.shown.explanation.clone());
+        bug.code.clone_from(&self.shown.code);
         bug.recipe = Some(self.recipe.clone());
         if self.rate.hits > 0 {
             bug.standing = Standing::New;
@@ -267,5 +254,6 @@ impl Examined {
         if !self.moments.is_empty() {
             bug.moments.clone_from(&self.moments);
         }
+        tally.describe(id, &self.seen);
     }
 }

@@ -11,6 +11,7 @@
 
 mod deck;
 mod drive;
+mod earlier;
 mod examine;
 mod leads;
 mod record;
@@ -25,4 +26,5 @@ mod tally;
 pub(crate) use self::{
     drive::{Terms, drive},
     record::{find, merge, read_all},
+    screen::too_wide,
 };

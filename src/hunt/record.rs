@@ -3,16 +3,22 @@
 //! A record has only what its own hunt has tried, and is replaced as a whole. The memory of a release is the sum of its records. So
 //! hunts can run at the same time, and merging a record twice counts it once.
 
-use std::path::{Path, PathBuf};
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
 
 use nemesis::Coverage;
-use reports::hunt::{Bug, Hunt, Map, Standing, Trials};
+use reports::{
+    across::Fingerprint,
+    hunt::{Bug, Hunt, Map, Standing, Trials},
+};
 use runner::store::{RunDir, Store, is_run_id, safe_name};
 use serde::{Deserialize, Serialize};
 use subject::exit::Failure;
 
 use super::{deck::Drawn, screen};
-use crate::output::terminal::Terminal;
+use crate::{cause::Cause, output::terminal::Terminal};
 
 /// The version of [`Record`] that this program writes.
 const SCHEMA: u32 = 1;
@@ -30,6 +36,12 @@ pub(crate) struct Record {
     pub(crate) hunt: Hunt,
     pub(super) drawn: Drawn,
     pub(super) moments: Coverage,
+    /// See [`given`](super::earlier::given).
+    #[serde(default)]
+    pub(super) given: String,
+    /// The causes of the bugs. An entry without one stands for a symptom.
+    #[serde(default)]
+    pub(crate) causes: BTreeMap<Fingerprint, Cause>,
 }
 
 impl Record {
@@ -41,6 +53,8 @@ impl Record {
             hunt,
             drawn: Drawn::new(),
             moments: Coverage::default(),
+            given: String::new(),
+            causes: BTreeMap::new(),
         }
     }
 
@@ -54,7 +68,59 @@ impl Record {
         let folder = folder(store, &self.hunt.id);
         write(&folder.join(RECORD), &serde_json::json!(self).to_string())?;
         write(&folder.join(PAGE), &self.hunt.page(&map(moments)))?;
+        write(&folder.join("summary.md"), &self.hunt.summary())?;
         Ok(folder.join(PAGE))
+    }
+
+    /// Returns the entry that has this id, or with which that entry was joined.
+    pub(super) fn bug(&self, id: &Fingerprint) -> Option<&Bug> {
+        self.hunt
+            .bugs
+            .iter()
+            .find(|it| it.id == *id || it.also.contains(id))
+    }
+
+    /// Adds an entry to the one with another id. If there is none, it takes that id.
+    pub(super) fn join(&mut self, entry: &Fingerprint, id: &Fingerprint) {
+        let Hunt {
+            bugs,
+            accounts,
+            filesystems,
+            paces,
+            ..
+        } = &mut self.hunt;
+        let Some(mut part) = bugs.extract_if(.., |it| it.id == *entry).next() else {
+            return;
+        };
+        let (account, cause) = (
+            accounts.remove(entry.as_str()).unwrap_or_default(),
+            self.causes.remove(entry),
+        );
+        let (trials, pace) = (
+            filesystems.remove(entry.as_str()),
+            paces.remove(entry.as_str()),
+        );
+        part.also.push(std::mem::replace(&mut part.id, id.clone()));
+        if let Some(whole) = bugs
+            .iter_mut()
+            .find(|it| it.id == *id || it.also.contains(id))
+        {
+            (whole.seen, whole.first) = (whole.seen + part.seen, whole.first.min(part.first));
+            whole.also.extend(part.also);
+            let symptoms = &mut accounts.entry(whole.id.to_string()).or_default().symptoms;
+            let new = Vec::from_iter(
+                account
+                    .symptoms
+                    .into_iter()
+                    .filter(|new| symptoms.iter().all(|it| it.0 != new.0)),
+            );
+            return symptoms.extend(new);
+        }
+        bugs.push(part);
+        accounts.entry(id.to_string()).or_insert(account).perhaps = None;
+        filesystems.extend(trials.map(|it| (id.to_string(), it)));
+        paces.extend(pace.map(|it| (id.to_string(), it)));
+        self.causes.extend(cause.map(|it| (id.clone(), it)));
     }
 
     /// Adds another hunt, as if it had run at the same time.
@@ -88,8 +154,25 @@ impl Record {
             *first = first.min(*second);
         }
         for bug in &theirs.bugs {
-            let same = |it: &&mut Bug| it.id == bug.id || it.also.contains(&bug.id);
-            let Some(same) = ours.bugs.iter_mut().find(same) else {
+            let cause = other.causes.get(&bug.id);
+            if let Some(account) = theirs.account(bug) {
+                ours.accounts
+                    .entry(bug.id.to_string())
+                    .or_insert_with(|| account.clone());
+            }
+            self.causes
+                .extend(cause.map(|it| (bug.id.clone(), it.clone())));
+            let has_cause = |id| {
+                self.causes
+                    .get(id)
+                    .zip(cause)
+                    .is_some_and(|(ours, theirs)| ours.is(theirs))
+            };
+            let same = ours
+                .bugs
+                .iter()
+                .position(|it| it.id == bug.id || it.also.contains(&bug.id) || has_cause(&it.id));
+            let Some(same) = same.map(|at| &mut ours.bugs[at]) else {
                 ours.bugs.push(bug.clone());
                 continue;
             };
@@ -99,6 +182,8 @@ impl Record {
             }
             (same.seen, same.first) = (seen, first);
         }
+        ours.unseen
+            .retain(|old| ours.bugs.iter().all(|it| it.id.as_str() != old.id));
     }
 }
 
@@ -166,14 +251,27 @@ fn read(path: &Path) -> Result<Record, String> {
     }
 }
 
-/// Returns the bug with this id, and the name of its system.
-pub(crate) fn find(id: &str, store: &Store, terminal: &Terminal) -> Option<(String, Bug)> {
-    let mut records = read_all(store, terminal).into_iter().rev();
-    records.find_map(|Record { hunt, .. }| {
-        // An accepted bug has a second entry if it came with a further anomaly.
-        let named = hunt.bugs.into_iter().filter(|bug| bug.id.as_str() == id);
-        Some((hunt.system, named.min_by_key(|bug| bug.standing)?))
-    })
+/// Returns the bug with this id, and the last record that has it.
+pub(crate) fn find(id: &str, store: &Store, terminal: &Terminal) -> Option<(Record, Bug)> {
+    read_all(store, terminal)
+        .into_iter()
+        .rev()
+        .find_map(|record| {
+            // In records of earlier releases, an accepted bug has a second entry if it came with a further anomaly.
+            let named = record
+                .hunt
+                .bugs
+                .iter()
+                .filter(|bug| bug.id.as_str() == id)
+                .min_by_key(|bug| bug.standing);
+            let joined = || {
+                record
+                    .bug(&id.parse().ok()?)
+                    .filter(|it| record.causes.contains_key(&it.id))
+            };
+            let bug = named.or_else(joined)?.clone();
+            Some((record, bug))
+        })
 }
 
 /// Copies records into a folder of runs. Those of one release are also shown together, on a page and in the terminal.
@@ -210,7 +308,7 @@ pub(crate) fn merge(
         let map = map(&sum.moments);
         write(&page, &hunt.page(&map))?;
         for bug in hunt
-            .ranked()
+            .listed()
             .into_iter()
             .filter(|b| b.standing != Standing::Documented)
         {

@@ -8,6 +8,7 @@ use std::{
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use reports::{
+    across::Fingerprint,
     escape::{ascii, inert},
     hunt::{Bug, Hunt, Map, Standing},
 };
@@ -118,11 +119,38 @@ pub(super) fn entry(hunt: &Hunt, bug: &Bug, runs: &Path) -> String {
         Standing::Doubtful => "?",
         Standing::Documented => "·",
     };
-    let (word, id, title, code) = (bug.standing.word(), &bug.id, &bug.title, &bug.code);
-    let mut lines = vec![format!("{glyph} {word} {id}  {title} [{code}]")];
+    let (word, id, account) = (
+        bug.standing.word(),
+        &bug.id,
+        hunt.account(bug).cloned().unwrap_or_default(),
+    );
+    let mut lines = vec![format!("{glyph} {word} {id}  {}", hunt.sentence(bug))];
+    let others = account
+        .symptoms
+        .iter()
+        .filter(|it| it.0 != bug.code)
+        .map(|it| format!(", {}", it.0));
+    lines.push(format!(
+        "    seen    {} ×, as {} [{}]{}",
+        bug.seen,
+        bug.title,
+        bug.code,
+        String::from_iter(others)
+    ));
     lines.extend(bug.caveat.iter().map(|caveat| format!("    {caveat}")));
     if matches!(bug.standing, Standing::New | Standing::Doubtful) {
-        lines.push(format!("    {}", bug.explanation));
+        lines.push(format!("    status  {}", hunt.status(bug)));
+        lines.extend(
+            account
+                .experiments
+                .iter()
+                .map(|it| format!("    tried   {it}")),
+        );
+        lines.extend(
+            hunt.below(bug)
+                .iter()
+                .map(|it| format!("    perhaps the same: {}  {}", it.id, hunt.sentence(it))),
+        );
         lines.extend(bug.moments.iter().map(|it| format!("    moment  {it}")));
         lines.push(format!("    rate    {}", hunt.rate(bug)));
         lines.extend(
@@ -139,6 +167,13 @@ pub(super) fn entry(hunt: &Hunt, bug: &Bug, runs: &Path) -> String {
         lines.push(format!("    accept  schism accept {id}"));
     }
     lines.iter().map(|line| inert(line, 600) + "\n").collect()
+}
+
+/// Says how to narrow an entry of the baseline that stands for a symptom.
+pub(crate) fn too_wide(id: &Fingerprint) -> String {
+    format!(
+        "{id} accepts a symptom, whatever its cause; to narrow it, run `schism accept --remove {id}`, hunt again, and accept the bug that is found"
+    )
 }
 
 /// Returns the lines that say what a hunt has covered, what it has not, and how many leads it has.

@@ -1,5 +1,6 @@
 //! Keeps count of what a hunt has tried and found. This module starts no process and writes no file.
 
+mod filing;
 #[cfg(test)]
 mod tests;
 
@@ -8,30 +9,30 @@ use std::{
     time::Duration,
 };
 
-use checkers::health::{CRASHED, DIVERGED, NO_RECOVERY};
+use checkers::health::CRASHED;
 use chrono::NaiveDate;
 use nemesis::Coverage;
 use reports::{
-    across::{Baseline, Ending},
-    hunt::{Bug, Cluster, Lead, Standing},
+    across::{Ending, Fingerprint},
+    hunt::{Cluster, Lead, Standing},
 };
 use subject::{crashes::Tally as Crashes, exit::Exit};
 
+use self::filing::{Filed, Notes};
 use super::{
     deck::Deck,
+    earlier::Earlier,
     record::{Record, path_of},
     share::Share,
     stress::Manner,
     swarm::{Known, Plan},
 };
-use crate::repeat::outcome::{Outcome, Symptom};
+use crate::{publish::baseline, repeat::outcome::Outcome};
 
 /// The number of rounds that a setup sits out after it has failed to start.
 const PUT_OFF: u64 = 2;
 /// The seconds of a cluster that count as one draw of its setup and its manner. So their weights are shares of the time.
 const DRAW: u64 = 10;
-/// The number of times that a bug is examined before it counts as one that does not repeat.
-const CHANCES: u64 = 2;
 /// The number of runs without a verdict, and of broken runs, that are kept.
 const EXAMPLES: usize = 3;
 /// The number of groups of leads, and of excused failures, for which the first run is kept.
@@ -49,26 +50,15 @@ pub(super) struct Tally {
     pub(super) exhausted: BTreeSet<String>,
     /// The time that was spent on crash states.
     pub(super) crashing: Share,
-    baseline: Baseline,
+    baseline: baseline::Known,
     today: NaiveDate,
     /// The moments of the bugs of earlier hunts that the baseline accepts.
     accepted: Vec<String>,
-    /// The moments that came right before each bug, by its position.
-    suspects: BTreeSet<(usize, String)>,
+    /// The bugs of earlier hunts with the same settings.
+    pub(super) earlier: Vec<Earlier>,
     /// The workloads whose histories have shown a bug.
     violated: BTreeSet<&'static str>,
-    /// The kinds of fault that came before each bug every time, by its position.
-    needs: BTreeMap<usize, BTreeSet<String>>,
-}
-
-/// A symptom, filed under a bug.
-pub(super) struct Filed {
-    /// The position of the bug.
-    pub(super) bug: usize,
-    /// Whether the bug should be repeated from this run.
-    pub(super) examine: bool,
-    /// Whether the symptom is new, or has come without a kind of fault that it always had so far. Its cause may then be another.
-    is_news: bool,
+    notes: BTreeMap<Fingerprint, Notes>,
 }
 
 impl Tally {
@@ -77,7 +67,7 @@ impl Tally {
         record: Record,
         seed: generator::Seed,
         earlier: &[Record],
-        (baseline, today): (Baseline, NaiveDate),
+        (baseline, today): (baseline::Known, NaiveDate),
     ) -> Self {
         let mut sum = record.clone();
         earlier.iter().for_each(|other| sum.add(other));
@@ -93,9 +83,9 @@ impl Tally {
             deck: Deck::new(seed, sum.drawn),
             memory: sum.moments,
             overhead: Duration::ZERO,
-            suspects: BTreeSet::new(),
+            earlier: Vec::new(),
             violated: BTreeSet::new(),
-            needs: BTreeMap::new(),
+            notes: BTreeMap::new(),
             record,
             baseline,
             today,
@@ -118,12 +108,15 @@ impl Tally {
     /// Returns the symptoms that may be of a known bug, and so must not end a cluster.
     pub(super) fn known(&self) -> Known {
         let bugs = &self.record.hunt.bugs;
-        let repeated = self.needs.iter().filter(|(at, _)| bugs[**at].seen > 1);
+        let repeated = bugs
+            .iter()
+            .filter(|bug| bug.seen > 1)
+            .filter_map(|bug| self.notes.get(&bug.id));
         Known {
             is_any: self.accepts_any(),
             crashes: bugs.iter().any(|bug| bug.code == CRASHED),
             workloads: self.violated.clone(),
-            faults: repeated.flat_map(|(_, kinds)| kinds.clone()).collect(),
+            faults: repeated.flat_map(|it| it.kinds.clone()).collect(),
         }
     }
 
@@ -175,6 +168,10 @@ impl Tally {
             };
         }
         if outcome.is_interrupted() && outcome.symptoms.is_empty() {
+            // Their calls were judged, although the run has no verdict.
+            hunt.covered
+                .iter_mut()
+                .for_each(|it| it.add_episodes(&outcome.story.episodes, outcome.story.changes));
             return (Vec::new(), has_new_lead);
         }
         // This release may lack a part that the setup or the workload needs.
@@ -205,6 +202,7 @@ impl Tally {
                 it.is_exhausted()
                     && it.operations > 0
                     && it.undecided == 0
+                    && plan.is_drawn()
                     && (outcome.exit == Exit::Pass.code())
             };
             if let Some(name) = plan
@@ -274,87 +272,6 @@ impl Tally {
             is_example |= is_kept;
         }
         is_example
-    }
-
-    fn file(&mut self, symptom: &Symptom, plan: &Plan, now: f64, outcome: &Outcome) -> Filed {
-        let standing = self.standing(symptom, outcome);
-        let bugs = &mut self.record.hunt.bugs;
-        let same =
-            |bug: &Bug| bug.also.contains(&symptom.id) || symptom.ids().any(|id| *id == bug.id);
-        // What the baseline accepts must not swallow what it does not.
-        let alike = |bug: &Bug| (bug.standing == Standing::Known) == (standing == Standing::Known);
-        let at = bugs.iter().position(|bug| same(bug) && alike(bug));
-        let at = at.unwrap_or(bugs.len());
-        if at == bugs.len() {
-            bugs.push(Bug {
-                id: symptom.id.clone(),
-                also: Vec::new(),
-                standing,
-                code: symptom.finding.code.clone(),
-                title: symptom.finding.title.clone(),
-                explanation: symptom.finding.explanation.clone(),
-                caveat: symptom.caveat.clone(),
-                cluster: plan.what.clone(),
-                first: now,
-                seen: 0,
-                tries: 0,
-                hits: 0,
-                moments: Vec::new(),
-                run: outcome.dir.as_ref().map(path_of).unwrap_or_default(),
-                recipe: None,
-            });
-        }
-        let bug = &mut bugs[at];
-        bug.seen += 1;
-        for id in symptom.ids() {
-            if *id != bug.id && !bug.also.contains(id) {
-                bug.also.push(id.clone());
-            }
-        }
-        self.violated
-            .extend(symptom.is_in_history().then_some(plan.workload));
-        let is_open = matches!(bug.standing, Standing::New | Standing::Doubtful);
-        if symptom.is_in_history() && (bug.seen > 1 || !is_open) {
-            put_off(&mut self.deck, plan.workload);
-        }
-        // The last episode may be innocent, so its moments are blamed only the second time. Lost or different data shows too late to
-        // blame any episode.
-        let is_prompt = !symptom.is_in_history() && symptom.finding.code != DIVERGED;
-        let episode = outcome.moments.episode_before(symptom.finding.until);
-        for moment in episode
-            .iter()
-            .filter(|_| is_prompt)
-            .flat_map(|it| &it.moments)
-        {
-            if !self.suspects.insert((at, moment.clone())) && !bug.moments.contains(moment) {
-                bug.moments.push(moment.clone());
-            }
-        }
-        let kinds = BTreeSet::from_iter(symptom.after.iter().map(|(kind, _)| kind.clone()));
-        let needs = self.needs.entry(at).or_insert_with(|| kinds.clone());
-        let is_news = bug.seen == 1 || !needs.is_subset(&kinds);
-        needs.retain(|kind| kinds.contains(kind));
-        Filed {
-            bug: at,
-            is_news,
-            examine: is_open && bug.hits == 0 && bug.seen <= CHANCES,
-        }
-    }
-
-    fn standing(&self, symptom: &Symptom, outcome: &Outcome) -> Standing {
-        let mut standings = symptom
-            .ids()
-            .map(|id| self.baseline.standing(id, self.today, None));
-        if symptom.caveat.is_some() {
-            Standing::Documented
-        } else if standings.all(|it| it.is_known()) || outcome.exit == Exit::Pass.code() {
-            // A run that fails but exits with 0 has found its findings in the baseline.
-            Standing::Known
-        } else if symptom.finding.code == NO_RECOVERY && !outcome.is_cured {
-            Standing::Doubtful
-        } else {
-            Standing::New
-        }
     }
 
     /// Returns the exit code for what was found. A pass needs evidence.

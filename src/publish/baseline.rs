@@ -1,23 +1,65 @@
 //! Reads and writes `baseline.yaml`, the list of findings that the user has accepted as known. Also computes the exit code of a
 //! run from the list: a run that found only accepted violations exits with 0.
 
-use std::path::Path;
+use std::{collections::BTreeMap, path::Path};
 
+use checkers::health::{NO_RECOVERY, NO_RESTART};
 use chrono::NaiveDate;
 use reports::{
-    Report, VerdictFile,
-    across::{BASELINE_VERSION, Baseline, Board, Index, Standing},
+    FindingEntry, Report, VerdictFile,
+    across::{Accepted, BASELINE_VERSION, Baseline, Board, Fingerprint, Index, Standing},
 };
 use runner::store::Store;
+use serde::{Deserialize, Serialize};
 use subject::exit::{Exit, Failure};
 
-use crate::publish::index;
+use crate::{cause::Cause, publish::index, recorded::causes::Scene};
+
+/// The baseline, with the causes of those entries that stand for one. Any other entry stands for a symptom.
+#[derive(Default)]
+pub(crate) struct Known {
+    pub(crate) entries: Baseline,
+    pub(crate) causes: BTreeMap<Fingerprint, Cause>,
+}
+
+impl std::ops::Deref for Known {
+    type Target = Baseline;
+
+    fn deref(&self) -> &Baseline {
+        &self.entries
+    }
+}
+
+/// The contents of the file.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct File {
+    version: u32,
+    #[serde(default)]
+    findings: Vec<Accepted>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    causes: BTreeMap<Fingerprint, Cause>,
+}
+
+impl Known {
+    /// Forgets the causes of other systems.
+    pub(crate) fn of(mut self, system: &str) -> Self {
+        self.causes
+            .retain(|id, _| self.entries.find(id).is_some_and(|it| it.case == system));
+        self
+    }
+}
 
 /// Reads the baseline. If the file is missing, no finding is accepted.
 pub(crate) fn read(path: &Path) -> Result<Baseline, Failure> {
+    Ok(with_causes(path)?.entries)
+}
+
+/// Reads the baseline with its causes.
+pub(crate) fn with_causes(path: &Path) -> Result<Known, Failure> {
     let text = match files::read_yaml(path) {
         Ok(text) => text,
-        Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(Baseline::default()),
+        Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(Known::default()),
         Err(e) => {
             return Err(Failure::usage(format!(
                 "cannot read {}: {e}",
@@ -25,7 +67,7 @@ pub(crate) fn read(path: &Path) -> Result<Baseline, Failure> {
             )));
         }
     };
-    let baseline: Baseline =
+    let baseline: File =
         files::from_yaml(&text).map_err(|e| Failure::usage(format!("{}: {e}", path.display())))?;
     if baseline.version != BASELINE_VERSION {
         return Err(Failure::usage(format!(
@@ -34,15 +76,29 @@ pub(crate) fn read(path: &Path) -> Result<Baseline, Failure> {
             baseline.version
         )));
     }
-    Ok(baseline)
+    let File {
+        version,
+        findings,
+        causes,
+    } = baseline;
+    Ok(Known {
+        entries: Baseline { version, findings },
+        causes,
+    })
 }
 
 /// Writes the baseline atomically, through a temporary file, so that it is never incomplete.
-pub(crate) fn write(path: &Path, baseline: &Baseline) -> Result<(), Failure> {
+pub(crate) fn write(path: &Path, known: &Known) -> Result<(), Failure> {
     let failed = |e: &dyn std::fmt::Display| {
         Failure::infrastructure(format!("cannot write {}: {e}", path.display()))
     };
-    let yaml = serde_yaml::to_string(baseline).map_err(|e| failed(&e))?;
+    let mut file = File {
+        version: known.version,
+        findings: known.findings.clone(),
+        causes: known.causes.clone(),
+    };
+    file.causes.retain(|id, _| known.find(id).is_some());
+    let yaml = serde_yaml::to_string(&file).map_err(|e| failed(&e))?;
     let head = "# Accepted findings, written by `schism accept`. A run that finds only these exits with 0.\n";
     files::write(path, |out| write!(out, "{head}{yaml}")).map_err(|e| failed(&e))
 }
@@ -86,7 +142,7 @@ pub(crate) fn look_up(
     path: &Path,
     report: &Report,
 ) -> Result<Option<Verdict>, Failure> {
-    let baseline = read(path)?;
+    let baseline = with_causes(path)?.of(&report.meta.target);
     let Some(entry) = index::of_report(store, &VerdictFile::new(report, 0), &report.meta.run)
     else {
         return Ok(None);
@@ -99,14 +155,38 @@ pub(crate) fn look_up(
     let mut lines = Vec::new();
     let mut all_known = !entry.findings.is_empty();
     let mut known = Vec::new();
+    let dir = store
+        .resolve(&entry.id)
+        .ok()
+        .filter(|_| !baseline.causes.is_empty());
+    let scene = dir
+        .as_ref()
+        .map(|dir| Scene::read(dir.path(), report.meta.nodes.len()));
+    let all = VerdictFile::new(report, 0).findings;
+    let by_cause = |number: usize| {
+        let is_down = |it: &&FindingEntry| it.code == NO_RESTART;
+        let found = all.iter().find(|it| it.number == number)?;
+        // Where a node does not start, it is no news that the cluster does not serve.
+        let seen = scene.as_ref()?.sighting(
+            all.iter()
+                .find(is_down)
+                .filter(|_| found.code == NO_RECOVERY)
+                .unwrap_or(found),
+        );
+        baseline
+            .causes
+            .iter()
+            .find(|it| it.1.is(seen.cause()))
+            .map(|it| it.0)
+    };
     for found in &entry.findings {
+        let print = by_cause(found.number).unwrap_or(&found.fingerprint);
         let rate = board.find(&found.fingerprint).map(|row| row.rate);
-        let standing = baseline.standing(&found.fingerprint, today, rate);
+        let standing = baseline.standing(print, today, rate);
         all_known &= standing.is_known();
         if standing.is_known() {
             known.push(found.fingerprint.to_string());
         }
-        let print = &found.fingerprint;
         let title = &found.title;
         let accepted = baseline.find(print).map(|a| a.words()).unwrap_or_default();
         lines.push(match standing {

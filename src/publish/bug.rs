@@ -22,7 +22,7 @@ use super::{fault_words, rate::Rate, rejudge};
 use crate::{
     config::{Config, Layers, NodeSource, Schedule},
     output::terminal::Terminal,
-    recorded::{recipe, remains, server_settings, signature},
+    recorded::{causes, recipe, remains, server_settings, signature},
     registry,
 };
 
@@ -121,6 +121,9 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
     facts.faults = Kind::ALL.iter().map(words).collect();
     facts.configuration = server_settings::read(dir.path());
     facts.errors = errors(dir, report);
+    if let Some(gist) = causes::gist(dir.path(), report) {
+        (facts.finding, facts.experiments) = (Some(gist.finding), gist.experiments);
+    }
     let story: Vec<Told> = lines(&dir.path().join(Told::FILE)).unwrap_or_default();
     facts.story = story
         .iter()
@@ -146,7 +149,7 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
     }) = repeats(dir)
     {
         facts.filesystems = (!trials.0.is_empty()).then(|| trials.words());
-        facts.finding = finding;
+        facts.finding = finding.or(facts.finding);
         facts.rate =
             (tries > 0).then(|| Rate { hits, tries }.to_string() + &paces.unwrap_or_default());
         facts.recipe = recipe.or(facts.recipe);

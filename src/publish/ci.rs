@@ -80,6 +80,15 @@ impl Ci {
         }
     }
 
+    /// Shows a text beside the job.
+    pub(crate) fn summarize(&self, markdown: &str) -> Result<(), String> {
+        if self.github {
+            append("GITHUB_STEP_SUMMARY", markdown)
+        } else {
+            Ok(())
+        }
+    }
+
     /// Reports how these runs ended. The oldest run comes first in `runs`, and `page` is the page with all details. Returns a
     /// message for each file that could not be written.
     pub(crate) fn tell(

@@ -16,9 +16,11 @@ use subject::{
 
 use crate::{
     args::OnUnknown,
+    cause::Diagnosis,
     output::ui::Ui,
     process::bug_report,
     publish::{bug, index},
+    recorded::causes,
 };
 
 /// The file name of the report for people.
@@ -75,7 +77,9 @@ pub(crate) fn render(
         reruns: Vec::new(),
     };
     let pages: [(&str, &dyn Fn() -> String); 3] = [
-        (PAGE, &|| html::page(report)),
+        (PAGE, &|| {
+            html::page_with(report, causes::gist(dir.path(), report).as_ref())
+        }),
         ("summary.md", &|| summary::page(report)),
         ("junit.xml", &|| {
             junit::documents(std::slice::from_ref(&suite), on_unknown.into())
@@ -94,6 +98,22 @@ pub(crate) fn render(
         exit = exit.worst(page(dir, name, render, ui));
     }
     Ok(exit)
+}
+
+/// Keeps what experiments have shown about a finished run, and writes the pages that tell it again.
+pub(crate) fn diagnosed(
+    dir: &RunDir,
+    report: Report,
+    diagnosis: &Diagnosis,
+) -> Result<(), Failure> {
+    dir.write_json(causes::FILE, diagnosis)?;
+    let report = causes::told(dir.path(), report);
+    dir.write_text(
+        PAGE,
+        &html::page_with(&report, causes::gist(dir.path(), &report).as_ref()),
+    )?;
+    dir.write_text(bug::BUG, &bug::page(dir, &report).unwrap_or_default())?;
+    Ok(dir.write_text("summary.md", &summary::page(&report))?)
 }
 
 /// Writes `summary.md` and `junit.xml` for a *broken* run: a run that ended with an error instead of a verdict.

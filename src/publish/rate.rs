@@ -18,6 +18,21 @@ impl Rate {
         self.hits += u32::from(hit);
     }
 
+    /// Returns the number of tries that all miss the event with at most this probability. The rate is Laplace's estimate.
+    pub(crate) fn enough(self, risk: f64) -> u32 {
+        let miss = f64::from(self.tries.saturating_sub(self.hits) + 1) / f64::from(self.tries + 2);
+        risk.log(miss).ceil() as u32
+    }
+
+    /// Returns how often a file must run to show a bug with this rate.
+    pub(crate) fn repeats(self) -> u32 {
+        if self.hits == 0 || self.hits == self.tries {
+            1
+        } else {
+            self.enough(0.05).min(10)
+        }
+    }
+
     /// Returns the 95 % confidence interval of the true rate.
     pub(crate) fn interval(self) -> (f64, f64) {
         let interval = reports::across::wilson(self.hits.into(), self.tries.into());

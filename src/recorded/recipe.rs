@@ -13,27 +13,38 @@ use reports::{
     escape::{VALUE, inert},
 };
 use runner::store::RunDir;
+use serde_json::json;
 use serde_yaml::Value;
 use subject::{
     exit::Failure,
     record::{FAULTS, LEDGER, fault_events, lines},
 };
 
-use crate::config::{CRASHES, Config, Layers, Origin, STORY, Schedule};
+use crate::{
+    cause::{Cause, need::TORN},
+    config::{CRASHES, Config, Layers, Origin, STORY, Schedule},
+};
 
 /// The origin that is recorded for each value that comes from the record of the repeated run.
 const RECORD: Origin = Origin::Flag("the run's record");
+/// The least time limit for a run that looks for the cause of a crash state. It usually ends long before.
+const SEEKING: Time = Time(Duration::from_secs(180));
 /// How long a repeated run goes on after the last thing that it must do.
 const MARGIN: Duration = Duration::from_secs(1);
 
 /// Returns the configuration of a run, with a script of the faults that it injected in place of its schedule. For a crash
-/// state, the configuration names the run's own folder instead, and for a story it lists the steps.
+/// state, the configuration names its cause instead, or else the run's own folder, and for a story it lists the steps.
 pub(crate) fn scripted(
     dir: &RunDir,
     meta: &RunMeta,
     mut layers: Layers,
 ) -> Result<Layers, Failure> {
     let config = layers.config()?;
+    if let Some(found) =
+        super::causes::diagnosis(dir.path()).filter(|_| config.schedule.crashes().is_some())
+    {
+        return seek(&mut layers, &found.cause).map(|()| layers);
+    }
     match config.schedule {
         Schedule::Crashes(_) if dir.path().join(super::remains::CRASH).exists() => {
             let state = serde_json::json!({ CRASHES: { "state": dir.path() } });
@@ -49,6 +60,36 @@ pub(crate) fn scripted(
         Schedule::Live(_) | Schedule::Sweep(_) => return with_script(dir, meta, &config, layers),
     }
     Ok(layers)
+}
+
+/// Lets the schedule `crashes` record anew, and look for a cause. Crashes of other sorts are left out, because they may show other bugs.
+pub(crate) fn seek(layers: &mut Layers, cause: &Cause) -> Result<(), Failure> {
+    let (config, mut faults) = (layers.config()?, json!({}));
+    for need in cause.needs.iter().filter(|it| it.is_crash()) {
+        faults[need.fault.word()] = match need.takes.iter().all(|it| it.starts_with("write ")) {
+            _ if need.takes.is_empty() || faults.get(need.fault.word()).is_some() => json!({}),
+            true if need.how == TORN => json!({ "survive": [TORN] }),
+            true => json!({ "survive": ["prefix"] }),
+            false => json!({ "survive": ["no-names"] }),
+        };
+    }
+    let record = config.schedule.crashes().map(|it| it.record);
+    for (path, value) in [
+        (
+            "schedule",
+            json!({ CRASHES: { "record": record, "rounds": 2, "cause": cause } }),
+        ),
+        ("faults", faults),
+        ("run.time", json!(config.run.time.max(SEEKING))),
+        ("run.fail_fast", json!(false)),
+    ] {
+        layers.set(
+            path,
+            serde_yaml::to_value(value).map_err(|e| Failure::usage(e.to_string()))?,
+            RECORD,
+        )?;
+    }
+    Ok(())
 }
 
 fn with_script(
@@ -112,7 +153,11 @@ pub(crate) fn awaited_until(lines: &[Line]) -> Duration {
 
 /// Formats a configuration whose script has these lines. Its paths are relative to `file`.
 pub(crate) fn text(layers: &Layers, lines: &[Line], file: &Path) -> Result<String, Failure> {
-    let changed = layers.for_file(file).changed();
+    let mut changed = layers.for_file(file).changed();
+    // The defaults of an adapter are known only by its whole path.
+    if let (Some(options), own) = (changed["target"].as_mapping_mut(), layers.changed()) {
+        options.retain(|key, _| own["target"].get(key).is_some());
+    }
     let schedule = layers.config()?.schedule;
     let (mut text, crashes) = (String::new(), schedule.crashes().is_some());
     for (key, value) in changed.as_mapping().into_iter().flatten() {

@@ -4,7 +4,7 @@ use std::{path::Path, sync::LazyLock};
 
 use checkers::{
     caveat::STALENESS,
-    health::{CRASHED, NO_RECOVERY, NO_RESTART, names},
+    health::{CRASHED, NO_RECOVERY, NO_RESTART, SUSPICIOUS_LOG, names},
 };
 use history::Nanos;
 use regex::Regex;
@@ -62,6 +62,16 @@ impl Mark {
             // Which of these an old value shows first depends on the calls around it.
             code if STALENESS.contains(&code) => STALENESS[0],
             code => code,
+        }
+    }
+
+    /// Returns the value of [`Cause::says`](crate::cause::Cause::says).
+    pub(crate) fn says(&self) -> String {
+        match self.oracle() {
+            code @ (CRASHED | NO_RECOVERY | SUSPICIOUS_LOG) => {
+                format!("{code}: {}", self.signature).trim_end().to_owned()
+            }
+            _ => self.signature.clone(),
         }
     }
 

@@ -4,8 +4,10 @@
 //! replay ─► launch ─► outcome ─► wanted ─► shrink
 //! ```
 //! `replay` makes the configuration of a try, and `launch` runs it in a process of its own. `outcome` reads what it found, and
-//! `wanted` decides whether that is the same bug, for a node by its signature. `shrink` searches for a smaller run.
+//! `wanted` decides whether that is the same bug, for a node by its signature. `shrink` searches for a smaller run,
+//! also among those with `weaker` faults, and so finds the cause. `bisect` searches among releases.
 
+pub(crate) mod bisect;
 pub(crate) mod delta_debugging;
 mod episodes;
 pub(crate) mod launch;
@@ -13,3 +15,4 @@ pub(crate) mod outcome;
 pub(crate) mod replay;
 pub(crate) mod shrink;
 pub(crate) mod wanted;
+mod weaker;

@@ -5,11 +5,8 @@ use std::{
     time::Duration,
 };
 
-use checkers::{
-    Cause,
-    health::{CODES, NO_RECOVERY, NO_RESTART},
-};
-use history::fault::FaultSpan;
+use checkers::health::{CODES, NO_RECOVERY, NO_RESTART};
+use history::{Nanos, fault::FaultSpan};
 use nemesis::{Coverage, story};
 use reports::{
     FindingEntry, VerdictFile,
@@ -19,7 +16,7 @@ use runner::store::{RunDir, Store, VERDICT};
 use subject::{
     crashes::Tally,
     exit::{Exit, Failure},
-    health::{Entry, HEALTH},
+    health::{Entry, Health},
     record,
     record::Record,
 };
@@ -27,7 +24,8 @@ use workloads::{Watches, Workload as _};
 
 use crate::{
     campaign::Ended,
-    recorded::{signature, signature::Mark},
+    cause::{Cause, Sighting},
+    recorded::{causes::Scene, signature, signature::Mark},
 };
 
 /// How a run ended.
@@ -52,11 +50,9 @@ pub(crate) struct Outcome {
     pub(crate) calls: u64,
     /// For a pass, the kinds of fault that were verified, if they differ from those that were asked for.
     pub(crate) verified: Vec<String>,
-    pub(crate) warnings: Vec<Cause>,
+    pub(crate) warnings: Vec<checkers::Cause>,
     pub(crate) moments: Coverage,
     pub(crate) story: story::Tally,
-    /// See [`subject::health::Stalled::is_cured`].
-    pub(crate) is_cured: bool,
     pub(crate) findings: Vec<FindingEntry>,
     pub(crate) symptoms: Vec<Symptom>,
     /// The crash states that were tried.
@@ -74,7 +70,7 @@ pub(crate) struct Symptom {
     pub(crate) codes: Vec<String>,
     /// The number and the mark of each finding.
     pub(crate) marks: Vec<(usize, Mark)>,
-    /// The first finding.
+    /// The first finding, which does the worst harm.
     pub(crate) finding: FindingEntry,
     /// For a failed node, the shape of its last words, and the top of its stack trace.
     pub(crate) signature: String,
@@ -82,6 +78,14 @@ pub(crate) struct Symptom {
     pub(crate) caveat: Option<String>,
     /// The faults that began before the first finding ended, each as its kind and what it did.
     pub(crate) after: Vec<(String, String)>,
+    /// The harm of the first finding, and what is known about its cause.
+    pub(crate) seen: Sighting,
+    /// The time of the first fault amid its calls, if there are few.
+    pub(crate) first_suspect: Option<Nanos>,
+    /// The bug to which experiments have shown it to belong.
+    pub(crate) bug: Option<(Fingerprint, Cause)>,
+    /// Whether it is a standstill that ended with its faults.
+    pub(crate) is_cured: bool,
 }
 
 impl Outcome {
@@ -103,7 +107,6 @@ impl Outcome {
             warnings: Vec::new(),
             moments: Coverage::default(),
             story: Default::default(),
-            is_cured: false,
             findings: Vec::new(),
             symptoms: Vec::new(),
             crashes: None,
@@ -132,7 +135,6 @@ impl Outcome {
         let record = Record::read(dir.path())?;
         let steps = record::lines(&dir.path().join(story::Told::FILE))?;
         steps.iter().for_each(|told| outcome.story.add(told));
-        outcome.is_cured = subject::health::Health::read(dir.path())?.stalled.is_cured;
         let mut endings = Ending::ALL.into_iter();
         let ending = endings.find(|ending| ending.word() == verdict.verdict.word());
         outcome.verdict = ending.unwrap_or(Ending::Error);
@@ -228,22 +230,34 @@ pub(super) fn symptoms(
     Record { faults, meta }: &Record,
     findings: Vec<FindingEntry>,
 ) -> Result<Vec<Symptom>, Failure> {
-    let entries: Vec<Entry> = record::lines(&dir.path().join(HEALTH))?;
+    if findings.is_empty() {
+        return Ok(Vec::new());
+    }
+    let scene = Scene::read(dir.path(), meta.nodes.len());
     let explained = crate::recorded::explained::findings(dir.path());
     let is_down = findings.iter().any(|found| found.code == NO_RESTART);
     let mut all: Vec<Symptom> = Vec::new();
-    for found in findings {
+    let mut findings = Vec::from_iter(findings.into_iter().map(|it| (scene.sighting(&it), it)));
+    findings.sort_by_key(|it| it.0.harm);
+    for (seen, found) in findings {
         // Where a node does not start, it is no news that the cluster does not serve.
         if is_down && found.code == NO_RECOVERY {
             continue;
         }
         let caveat = explained.get(&found.number);
-        let signature = signature::of_finding(dir.path(), &found, &entries).unwrap_or_default();
+        let signature =
+            signature::of_finding(dir.path(), &found, &scene.entries).unwrap_or_default();
         let documented = caveat.map(|_| "documented");
         let before = |fault: &&FaultSpan| fault.injected.is_some() && fault.began <= found.until;
         let after = faults.iter().filter(before);
         let mark = Mark::new(&found.code, &signature, Some(documented.is_some()));
+        let basis = signature::basis(&found.code, &found.title, found.until, &scene.entries);
         let symptom = Symptom {
+            seen,
+            first_suspect: scene.first_suspect(&found),
+            bug: None,
+            is_cured: matches!(basis, Some(Entry::Standstill(_)))
+                && Health::read(dir.path())?.stalled.is_cured,
             id: Fingerprint::new(&meta.target, mark.oracle(), &signature, documented),
             marks: vec![(found.number, mark)],
             also: Vec::new(),

@@ -18,7 +18,7 @@ use reports::{
     across::Ending,
     escape::{VALUE, inert},
 };
-use runner::store::{META, RunDir};
+use runner::store::{META, RunDir, Store};
 use serde_yaml::Value;
 use subject::{
     exit::{Exit, Failure},
@@ -28,11 +28,12 @@ use subject::{
 
 use super::{
     launch,
-    outcome::{Outcome, symptoms},
-    wanted::Wanted,
+    outcome::{Outcome, Symptom, symptoms},
+    wanted::{Beyond, Wanted},
 };
 use crate::{
     args::RunArgs,
+    cause::{Cause, Need},
     config::{Config, Layers, Origin, Schedule},
     execute,
     output::terminal::Terminal,
@@ -64,6 +65,8 @@ pub(crate) struct Replay {
     pub(crate) home: PathBuf,
     /// True if a try stops as soon as a violation is detected.
     pub(crate) fast: bool,
+    /// The chores before the violation.
+    pub(super) chores: Vec<String>,
 }
 
 /// The result of a try.
@@ -76,6 +79,8 @@ pub(crate) enum Tried {
         what: String,
         /// The directory of the try.
         dir: RunDir,
+        /// Whether it has shown the violation, or has a verdict without it.
+        is_clear: bool,
         /// The duration of the try.
         took: Duration,
     },
@@ -118,16 +123,35 @@ impl Replay {
                 path.display()
             )));
         }
-        let layers = layers.of_one();
+        Self::of_layers(layers, &files::read_yaml(path).unwrap_or_default(), path)
+    }
+
+    /// Prepares to repeat the text of a bug's file on the program that `now` names. The file may be gone.
+    pub(crate) fn of_recipe(text: &str, path: &Path, now: &Layers) -> Result<Self, Failure> {
+        let mut layers = now.clone();
+        layers.add_recorded(text, path)?;
+        layers.relocate_to(now);
+        Self::of_layers(layers, text, path)
+    }
+
+    fn of_layers(layers: Layers, text: &str, path: &Path) -> Result<Self, Failure> {
+        let (layers, mut wanted) = (layers.of_one(), Wanted::in_file(text));
+        let config = layers.config()?;
+        wanted.beyond = config
+            .schedule
+            .crashes()
+            .and_then(|it| it.cause.clone())
+            .map_or(Beyond::Nothing, Beyond::Cause);
         Ok(Self {
             name: path.display().to_string(),
             layers,
             seed: execute::choose(config.run.seed)?,
-            wanted: Wanted::in_file(&files::read_yaml(path).unwrap_or_default()),
+            wanted,
             seen: None,
             told: 0,
             home: path.with_extension("shrunk.yaml"),
             fast: false,
+            chores: Vec::new(),
         })
     }
 
@@ -170,6 +194,18 @@ impl Replay {
         // A run that has recorded no caveats may be older than they are.
         let has_caveats = !Health::read(dir.path())?.caveats().is_empty();
         let all = symptoms(&dir, &record, VerdictFile::new(&report, 0).findings)?;
+        let is_meant = |it: &&Symptom| {
+            it.caveat.is_none()
+                && it
+                    .marks
+                    .iter()
+                    .any(|mark| finding.is_none_or(|number| number == mark.0))
+        };
+        let seen = all
+            .iter()
+            .find(is_meant)
+            .map(|it| it.seen.clone())
+            .unwrap_or_default();
         let marks = all.into_iter().flat_map(|symptom| symptom.marks);
         let marks = marks.filter(|(number, _)| finding.is_none_or(|it| it == *number));
         let marks = marks.map(|(_, mut mark)| {
@@ -177,11 +213,31 @@ impl Replay {
             mark
         });
         let codes = counted.iter().map(|view| view.finding.code.clone());
+        let (layers, mut wanted) = (
+            recipe::scripted(&dir, meta, layers)?,
+            Wanted::new(codes, marks.collect()),
+        );
+        wanted.beyond = match layers
+            .config()?
+            .schedule
+            .crashes()
+            .and_then(|it| it.cause.clone())
+        {
+            Some(cause) if cause == *seen.cause() => Beyond::Cause(cause),
+            _ if seen.harm.is_lack() && seen.had.iter().any(Need::may_restart) => Beyond::Lack,
+            _ => Beyond::Nothing,
+        };
         Ok(Self {
+            chores: seen
+                .had
+                .into_iter()
+                .filter(|it| it.fault == Kind::Maintenance)
+                .map(|it| it.how)
+                .collect(),
             name: dir.id(),
             seed: execute::choose(layers.config()?.run.seed)?,
-            layers: recipe::scripted(&dir, meta, layers)?,
-            wanted: Wanted::new(codes, marks.collect()),
+            layers,
+            wanted,
             seen: counted.first().map(|v| (v.finding.from, v.finding.until)),
             told: subject::record::lines::<Told>(&dir.path().join(Told::FILE))?
                 .partition_point(|it| counted.first().is_some_and(|v| it.at <= v.finding.until)),
@@ -205,11 +261,7 @@ impl Replay {
     pub(crate) fn script(&self) -> Result<Vec<Line>, Failure> {
         match self.config()?.schedule.script() {
             Some(lines) => Ok(lines.to_vec()),
-            _ if self.story().is_some() => Ok(Vec::new()),
-            _ if self.is_of_crashes() => Err(Failure::usage(format!(
-                "{} is a single crash state, so there is nothing to shrink; `schism repro` starts the servers on it",
-                self.name
-            ))),
+            _ if self.story().is_some() || self.is_of_crashes() => Ok(Vec::new()),
             _ => Err(Failure::usage(format!(
                 "{} has no fault script to shrink; run it first, then shrink that run",
                 self.name
@@ -240,9 +292,57 @@ impl Replay {
         self.layers.set(path, value.into(), SHRINK)
     }
 
+    /// Applies the values of `--set`.
+    pub(crate) fn add_sets(&mut self, all: &[String]) -> Result<(), Failure> {
+        self.layers.add_sets(all)?;
+        // No experiments are made on kept directories.
+        if let Some(cause) = self
+            .config()?
+            .schedule
+            .crashes()
+            .filter(|it| it.state.is_some())
+            .and_then(|it| it.cause.as_ref())
+        {
+            self.wanted.by_words(cause);
+        }
+        Ok(())
+    }
+
+    /// Lets the run record anew, and look for the cause of a crash state.
+    pub(super) fn seek(&mut self, cause: &Cause) -> Result<(), Failure> {
+        recipe::seek(&mut self.layers, cause)
+    }
+
+    /// Leaves out the faults of a script that begin after a violation, and so have not caused it.
+    pub(crate) fn end_at(&mut self, until: Nanos) -> Result<(), Failure> {
+        let (mut lines, until) = (self.script()?, until.since(Nanos(0)));
+        if lines
+            .extract_if(.., |it| it.at.is_some_and(|at| at.0 > until))
+            .count()
+            > 0
+        {
+            self.set_script(lines)?;
+            self.set_time(
+                self.config()?
+                    .run
+                    .time
+                    .min(Time(Duration::from_secs(until.as_secs() + 3))),
+            )?;
+        }
+        Ok(())
+    }
+
     /// Returns the same run on another filesystem.
     pub(crate) fn on(&self, filesystem: Filesystem) -> Result<Self, Failure> {
-        let mut other = self.clone();
+        let mut other = match self
+            .config()?
+            .schedule
+            .crashes()
+            .and_then(|it| it.cause.as_ref())
+        {
+            Some(cause) if filesystem != Filesystem::Simulated => self.live(cause)?,
+            _ => self.clone(),
+        };
         let origin = Origin::Flag("--filesystem");
         other
             .layers
@@ -288,6 +388,7 @@ impl Replay {
     pub(crate) fn length(&self) -> Result<String, Failure> {
         Ok(match self.story() {
             Some(story) => steps(story.len()),
+            None if self.is_of_crashes() => "crash states".to_owned(),
             None => faults(self.script()?.len()),
         })
     }
@@ -310,11 +411,7 @@ impl Replay {
     pub(crate) fn recipe(&self, file: &Path) -> Result<String, Failure> {
         let mut layers = self.layers.clone();
         layers.set("run.seed", execute::seed_text(self.seed).into(), SHRINK)?;
-        let lines = if self.is_of_crashes() {
-            Vec::new()
-        } else {
-            self.script()?
-        };
+        let lines = self.script()?;
         Ok(recipe::text(&layers, &lines, file)? + &self.wanted.comments())
     }
 
@@ -339,21 +436,29 @@ impl Replay {
         let interrupts =
             || u32::from(signals.exit().is_some()) + u32::from(signals.heal_only().is_stopped());
         let outcome = launch::run(case, "a try", &terminal.muted(), &interrupts)?;
-        // Crash states give each bug a run of its own, and the wanted one need not come first.
-        let others = outcome.others(&terminal.store()?)?;
-        let mut runs = [&outcome].into_iter().chain(&others);
-        let hit = runs.find(|run| !self.hits(run).is_empty());
-        self.judge(hit.unwrap_or(&outcome))
+        Ok(self.judge(outcome, &terminal.store()?)?.0)
+    }
+
+    /// Says what a try has shown, and returns its runs, the one that was judged first. Crash states give each bug a run of its own.
+    pub(crate) fn judge(
+        &self,
+        outcome: Outcome,
+        store: &Store,
+    ) -> Result<(Tried, Vec<Outcome>), Failure> {
+        let mut runs = outcome.others(store)?;
+        runs.insert(0, outcome);
+        runs.sort_by_key(|run| self.hits(run).is_empty());
+        Ok((self.tried(&runs[0])?, runs))
     }
 
     /// Returns the findings of a run that are wanted.
     fn hits<'a>(&self, outcome: &'a Outcome) -> Vec<&'a FindingEntry> {
         let findings = outcome.findings.iter();
-        Vec::from_iter(findings.filter(|it| self.wanted.counts(it, outcome.mark(it))))
+        Vec::from_iter(findings.filter(|it| self.wanted.is_shown(it, outcome)))
     }
 
-    /// Says what a try has shown. It is an error if the configuration was refused, or if schism has met a bug of its own.
-    pub(crate) fn judge(&self, outcome: &Outcome) -> Result<Tried, Failure> {
+    /// Says what a run has shown. It is an error if the configuration was refused, or if schism has met a bug of its own.
+    fn tried(&self, outcome: &Outcome) -> Result<Tried, Failure> {
         let hits = self.hits(outcome);
         let is_fatal =
             |exit: &Exit| outcome.verdict == Ending::Error && outcome.exit == exit.code();
@@ -379,6 +484,7 @@ impl Replay {
             what,
             dir,
             took: outcome.took,
+            is_clear: outcome.verdict.has_verdict(),
         })
     }
 }

@@ -7,6 +7,8 @@
 //! half of the remaining faults at a time, and finally single faults (see `smallest`). Each try ends shortly after its last fault
 //! is healed. The search keeps the directory of one try that shows the violation, and deletes the directories of the other tries.
 
+mod experiments;
+
 use std::time::{Duration, Instant};
 
 use history::Nanos;
@@ -24,7 +26,8 @@ use super::{
     replay::{Replay, Tried, faults, steps},
 };
 use crate::{
-    config::Config,
+    cause::{Diagnosis, Need},
+    config::{CRASHES, Config},
     output::terminal::Terminal,
     publish::{index, rate::Rate},
     registry,
@@ -56,7 +59,7 @@ impl From<Failure> for Stop {
 }
 
 /// A function that makes one try.
-type Attempt<'a> = dyn Fn(&Replay) -> Result<Tried, Failure> + 'a;
+pub(crate) type Attempt<'a> = dyn Fn(&Replay) -> Result<Tried, Failure> + 'a;
 
 /// The state of a search.
 pub(crate) struct Search<'a> {
@@ -75,6 +78,8 @@ pub(crate) struct Search<'a> {
     pub(crate) made: u32,
     /// The result so far.
     pub(crate) best: Option<Best>,
+    /// The experiments so far.
+    diagnosis: Diagnosis,
 }
 
 /// The smallest run so far that shows the violation.
@@ -102,8 +107,8 @@ enum Until {
     Decided,
     /// After all tries, which gives a rate.
     Measured,
-    /// After all tries, unless the first two show nothing.
-    Hopeless,
+    /// After all tries, unless the first two agree.
+    Sampled,
 }
 
 impl<'a> Search<'a> {
@@ -124,11 +129,18 @@ impl<'a> Search<'a> {
             is_brief: false,
             made: 0,
             best: None,
+            diagnosis: Diagnosis::default(),
         }
     }
 
     /// Measures how often the whole run shows the violation, and then makes the run smaller.
     pub(crate) fn shrink(&mut self, whole: &Replay) -> Result<(), Stop> {
+        if whole.is_of_crashes() {
+            let mut anew = whole.clone();
+            anew.unset(&["schedule", CRASHES, "state"]);
+            anew.fast = false;
+            return self.confirm(&anew, None, &[]);
+        }
         if whole.config()?.schedule.has_episodes() {
             return self.confirm(whole, None, &[]);
         }
@@ -148,7 +160,7 @@ impl<'a> Search<'a> {
     ) -> Result<(), Stop> {
         if whole.is_of_crashes() {
             return self
-                .test(whole.clone(), "the crash state", Until::Measured)
+                .test(whole.clone(), "new recordings", Until::Measured)
                 .map(drop);
         }
         if let Some(story) = whole.story() {
@@ -167,10 +179,12 @@ impl<'a> Search<'a> {
         }
         let lines = whole.script()?;
         let last = last_episode(&lines, episode, whole.seen);
-        if last != lines && self.with(whole, &last, Until::Hopeless)? {
+        if last != lines && self.with(whole, &last, Until::Sampled)? {
             return self.reduce(whole, last, options);
         }
-        if self.with(whole, &lines, Until::Measured)? {
+        if self.with(whole, &lines, Until::Sampled)?
+            || !self.is_brief && self.with(whole, &lines, Until::Decided)?
+        {
             self.reduce(whole, lines, options)?;
         }
         Ok(())
@@ -182,9 +196,26 @@ impl<'a> Search<'a> {
         }
         let hits = self.best.as_ref().map_or(0, |best| best.rate.hits);
         self.needed = hits.min(self.tries).div_ceil(2).max(1);
+        let usual = (self.tries, self.needed);
+        // Two tries tell as much about a bug that has come each time.
+        if self
+            .best
+            .as_ref()
+            .is_some_and(|best| best.rate.tries == hits)
+        {
+            (self.tries, self.needed) = (self.tries.min(2), 1);
+        }
         match whole.story() {
-            Some(story) => self.shorten(whole, story)?,
-            None => self.drop_faults(whole, lines)?,
+            Some(_) => self.weaken_story()?,
+            None => {
+                self.drop_faults(whole, lines)?;
+                self.weaken_faults()?;
+            }
+        }
+        self.diagnosis.cause.tested = true;
+        (self.tries, self.needed) = usual;
+        if let Some(story) = self.best.as_ref().and_then(|best| best.replay.story()) {
+            self.shorten(whole, story)?;
         }
         self.finish(options)
     }
@@ -242,9 +273,8 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Takes away settings, measures the rate, and takes away keys and clients.
+    /// Measures the rate, and takes away settings, nodes, keys and clients.
     fn finish(&mut self, options: &[String]) -> Result<(), Stop> {
-        self.defaults(options)?;
         // The steps above take two shortcuts: they keep a candidate as soon as enough tries have shown the violation, and a try
         // may stop at the first violation. To get an exact rate and a complete record, repeat the smallest run without them.
         let hasty = |best: &&Best| best.replay.fast || best.rate.tries < self.tries;
@@ -253,6 +283,8 @@ impl<'a> Search<'a> {
             last.fast = false;
             self.test(last, "the smallest run, once more", Until::Measured)?;
         }
+        self.defaults(options)?;
+        self.fewer_nodes()?;
         self.sizes()
     }
 
@@ -306,7 +338,7 @@ impl<'a> Search<'a> {
                 true => "default settings".to_owned(),
                 false => format!("default settings except {}", names.join(", ")),
             };
-            self.test(part, &what, Until::Decided)
+            self.experiment(part, &format!("with {what}"))
         };
         if changed.is_empty() || only(&[])? {
             return Ok(());
@@ -353,6 +385,37 @@ impl<'a> Search<'a> {
 
     /// Tries a candidate, and keeps it if it shows the violation often enough.
     fn test(&mut self, candidate: Replay, what: &str, until: Until) -> Result<bool, Stop> {
+        let (before, now) = (
+            self.best
+                .as_ref()
+                .map(|it| it.replay.conditions())
+                .unwrap_or_default(),
+            candidate.conditions(),
+        );
+        let dropped = Vec::from_iter(
+            before
+                .iter()
+                .filter(|it| !now.contains(it))
+                .map(Need::words),
+        );
+        let (kept, rate) = self.measure(candidate, what, until)?;
+        // A miss without several conditions says nothing about any of them.
+        if dropped.len() == 1 || kept && !dropped.is_empty() {
+            self.diagnosis.count(
+                &format!("without {}", dropped.join(" or ")),
+                rate.hits,
+                rate.tries,
+            );
+        }
+        Ok(kept)
+    }
+
+    fn measure(
+        &mut self,
+        candidate: Replay,
+        what: &str,
+        until: Until,
+    ) -> Result<(bool, Rate), Stop> {
         let mut rate = Rate::default();
         let mut shown = None;
         if let Err(stop) = self.repeat(&candidate, until, &mut rate, &mut shown) {
@@ -384,7 +447,7 @@ impl<'a> Search<'a> {
             Some(shown) => self.remove(&shown.dir)?,
             None => {}
         }
-        Ok(kept)
+        Ok((kept, rate))
     }
 
     /// Makes the tries of a candidate, and counts them in `rate`. `shown` gets the first try that shows the violation.
@@ -401,7 +464,7 @@ impl<'a> Search<'a> {
             let enough = match until {
                 _ if self.is_brief => hits > 0 || misses == 2,
                 Until::Decided => hits >= self.needed || misses > self.tries - self.needed,
-                Until::Hopeless => hits == 0 && misses == 2,
+                Until::Sampled => rate.tries == 2 && hits != 1,
                 Until::Measured => false,
             };
             if enough {

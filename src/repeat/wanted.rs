@@ -7,7 +7,11 @@ use reports::{
     escape::{VALUE, inert},
 };
 
-use crate::recorded::signature::Mark;
+use super::outcome::Outcome;
+use crate::{
+    cause::{Cause, Likeness},
+    recorded::signature::Mark,
+};
 
 /// The beginning of the comment with which a configuration file names a bug.
 const COMMENT: &str = "# schism repro looks for ";
@@ -21,15 +25,52 @@ pub(crate) struct Wanted {
     marks: BTreeSet<Mark>,
     /// Whether the user has named the code, so that no other one stands for it.
     is_named: bool,
+    /// What counts in place of the marks, or besides them.
+    pub(super) beyond: Beyond,
+}
+
+/// A way to know a bug that does not depend on the name of an anomaly.
+#[derive(Debug, Clone, Default)]
+pub(super) enum Beyond {
+    #[default]
+    Nothing,
+    /// Any missing data counts too.
+    Lack,
+    /// Whatever has this value of [`Cause::says`].
+    Words(String),
+    /// Whatever the run's own experiments trace to this cause.
+    Cause(Cause),
 }
 
 impl Wanted {
+    /// Looks for a server that fails as in this cause, or else for any wrong data.
+    pub(crate) fn by_words(&mut self, cause: &Cause) {
+        self.beyond = Beyond::Words(cause.says.clone());
+    }
+
+    /// Returns true if a finding of a run is wanted.
+    pub(super) fn is_shown(&self, found: &FindingEntry, outcome: &Outcome) -> bool {
+        let mut own = outcome
+            .symptoms
+            .iter()
+            .filter(|it| it.caveat.is_none() && it.marks.iter().any(|mark| mark.0 == found.number));
+        let by_mark = self.counts(found, outcome.mark(found));
+        match &self.beyond {
+            _ if self.is_named => by_mark,
+            Beyond::Nothing => by_mark,
+            Beyond::Lack => by_mark || own.any(|it| it.seen.harm.is_lack()),
+            Beyond::Words(says) => own.any(|it| it.seen.cause().says == *says),
+            Beyond::Cause(cause) => own.any(|it| it.seen.likeness(cause) > Likeness::Other),
+        }
+    }
+
     /// Looks for the findings with these codes and marks.
     pub(super) fn new(codes: impl IntoIterator<Item = String>, marks: BTreeSet<Mark>) -> Self {
         Self {
             classes: Vec::from_iter(BTreeSet::from_iter(codes)),
             marks,
             is_named: false,
+            beyond: Beyond::Nothing,
         }
     }
 
@@ -59,7 +100,7 @@ impl Wanted {
     }
 
     /// Returns true if a finding is one of those that are wanted. A finding that merely follows from another one has no mark.
-    pub(super) fn counts(&self, found: &FindingEntry, mark: Option<&Mark>) -> bool {
+    fn counts(&self, found: &FindingEntry, mark: Option<&Mark>) -> bool {
         let has_code = self.classes.is_empty() || self.classes.contains(&found.code);
         let is_shown = |by: &Mark| self.marks.iter().any(|it| it.is_shown_by(by));
         match self.marks.is_empty() {
@@ -76,6 +117,12 @@ impl Wanted {
 
     /// Names the codes: `lost-write or stale-read`.
     pub(crate) fn codes_text(&self) -> String {
+        if let (Beyond::Cause(cause), false) = (&self.beyond, self.is_named) {
+            return inert(
+                &format!("a failure {}", cause.words()),
+                reports::escape::PROSE,
+            );
+        }
         match self.classes.is_empty() {
             true => "any violation".to_owned(),
             false => inert(&self.classes.join(" or "), reports::escape::PROSE),

@@ -333,6 +333,10 @@ impl<O: Codec> Cells<O> {
 }
 
 impl<O: Codec> Ledger<O> for Cells<O> {
+    fn name_loss(&self, history: &History<O>, finding: &mut crate::Finding) {
+        super::named::name_loss(self.effects, history, finding);
+    }
+
     fn record(&mut self, call: &Span<O>, is_final: bool) {
         let answer = match &call.outcome {
             Outcome::Ok(answer) if !is_final => Some(answer),

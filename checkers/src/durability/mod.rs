@@ -9,6 +9,7 @@
 
 mod cells;
 mod logs;
+mod named;
 #[cfg(test)]
 mod tests;
 
@@ -19,6 +20,7 @@ use history::{Codec, History, Index, Key, Nanos, Span, ops::Log};
 pub use self::{
     cells::{Effect, Effects, Place},
     logs::Messages,
+    named::{LOST_WRITE, TAKEN_BACK},
 };
 use crate::{
     Cause, Finding, NoteKind, Verdict,
@@ -71,6 +73,7 @@ trait Ledger<O: Codec>: Send + Sync {
         false
     }
     fn forget(&mut self, _now: Index) {}
+    fn name_loss(&self, _history: &History<O>, _finding: &mut Finding) {}
     fn audit(&self, history: &History<O>, ending: &Ending<'_>) -> Audit;
 }
 
@@ -160,6 +163,13 @@ impl<O: Codec> Durability<O> {
     /// Returns whether a finding of the workload's own checkers makes this check needless.
     pub fn is_covered_by(&self, finding: &Finding) -> bool {
         self.is_fresh || finding.code == LOST || MISCOUNTED.contains(&finding.code.as_str())
+    }
+
+    /// Names a finding of the workload's own checkers after the loss of an element, if it rests on one. The history must have its final reads.
+    pub fn name_loss(&self, history: &History<O>, finding: &mut Finding) {
+        if !finding.code.starts_with("lost") {
+            self.ledger.name_loss(history, finding);
+        }
     }
 
     /// Takes note of a call that has ended. The final reads begin at the times `reads`, and must come last.

@@ -1,7 +1,7 @@
 //! Describes anomalies in words, for readers who do not know isolation levels. A description names the transactions, with
 //! their reads, writes, nodes and times.
 
-use history::{Codec, Index, Nanos, Outcome, Seen, Txn};
+use history::{Codec, Index, Nanos, Outcome, Seen, Txn, TxnStep};
 
 use super::{
     Anomaly,
@@ -12,7 +12,7 @@ use super::{
     shrink::{Shows, Witness},
     table::{Fate, Kind, Table, What},
 };
-use crate::{Finding, Precedence};
+use crate::{Finding, Precedence, words::names_key};
 
 /// Rotates a cycle so that it starts with the transaction that began first.
 fn rotated(edges: &[(u32, u32, Label)]) -> Vec<(u32, u32, Label)> {
@@ -180,7 +180,7 @@ impl Teller<'_> {
             .iter()
             .enumerate()
             .take(NAMED)
-            .map(|(i, txn)| self.who(i, *txn))
+            .map(|(i, txn)| self.who(i, *txn, &what))
             .collect();
         let mut witness: Vec<Index> = spans().map(|span| span.invoked).collect();
         witness.sort_unstable();
@@ -206,12 +206,25 @@ impl Teller<'_> {
     }
 
     /// Describes a transaction: `T1 is append 3 1, read 4 → [1], by process 2 on n1, from 0:00.010 to 0:00.012.`
-    fn who(&self, i: usize, txn: u32) -> String {
+    /// Steps on keys that the `reasons` do not name are left out.
+    fn who(&self, i: usize, txn: u32, reasons: &str) -> String {
         let span = self.table.span(txn);
         let mut what = match &span.outcome {
             Outcome::Ok(ret) => Txn::describe(&span.call, ret),
             _ => Txn::describe_call(&span.call),
         };
+        let matters = |step: &TxnStep| names_key(reasons, &step.key);
+        let (steps, texts) = (&span.call.0, Vec::from_iter(what.split(", ")));
+        if texts.len() == steps.len() && steps.iter().any(matters) {
+            let mut kept = Vec::from_iter(
+                steps
+                    .iter()
+                    .zip(texts)
+                    .map(|(step, text)| if matters(step) { text } else { "…" }),
+            );
+            kept.dedup_by(|one, other| one == other && *one == "…");
+            what = kept.join(", ");
+        }
         if let Some((end, _)) = what.char_indices().nth(SHOWN) {
             what.truncate(end);
             what.push('…');

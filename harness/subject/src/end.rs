@@ -79,6 +79,15 @@ impl<O: Codec> End<'_, O> {
         if let (Some(rules), Some(reads), false) =
             (rules, meta.phases.final_reads, meta.interrupted)
         {
+            for check in &mut *checks {
+                if let (Verdict::Fail(found), Some(durability)) =
+                    (&mut check.verdict, &of_runs.durability)
+                {
+                    found
+                        .iter_mut()
+                        .for_each(|it| durability.name_loss(history, it));
+                }
+            }
             let is_needed = |it: &Durability<O>| {
                 rules.awaits_writes && !findings(checks).any(|found| it.is_covered_by(found))
             };

@@ -100,6 +100,20 @@ impl Trouble {
         Self::Slow,
     ];
 
+    /// Returns the trouble that the record of a fault describes. Its words are part of the format of `faults.jsonl`.
+    pub fn recorded(what: &str) -> Option<Self> {
+        let mut all =
+            Self::DEFAULTS
+                .into_iter()
+                .chain([Self::ReadOnly, Self::OneError, Self::Stall]);
+        all.find(|it| what.starts_with(it.words()))
+    }
+
+    /// Returns whether operations take longer, but succeed.
+    pub fn only_delays(self) -> bool {
+        self.error().is_none()
+    }
+
     fn words(self) -> &'static str {
         match self {
             Self::EioRead => "reads fail on",

@@ -57,7 +57,7 @@ impl Injector {
         if state.has(fault) {
             return Err(Declined::Anyway(format!("f{} is already active", fault.0)));
         }
-        let busy = state.busy();
+        let busy = state.busy_for(spec.kind());
         let (apart, tight) = state.apart(self.cluster.nodes().len());
         let among = before.cloned().unwrap_or(Among { busy, apart, tight });
         let plan_among = |among: &Among| {

@@ -186,11 +186,6 @@ impl Injector {
             (FaultStep::Inject, began, String::new()),
             (FaultStep::Verify, now, seen),
             (FaultStep::Heal, now, String::new()),
-            (
-                FaultStep::HealVerify,
-                now,
-                "the switch no longer has this rule".to_owned(),
-            ),
         ];
         for (step, time, detail) in steps {
             (event.step, event.time, event.until, event.detail) = (step, time, time, detail);
@@ -577,7 +572,7 @@ impl Injector {
         // When the run is ending, do not wait for proof that a fault takes effect. A process that another fault has hit may never
         // show its chore.
         let is_cut_short = || {
-            let busy = self.registry.lock().busy();
+            let busy = self.registry.lock().busy_for(plan.kind);
             plan.kind == Kind::Maintenance && plan.nodes.iter().any(|node| busy.contains_key(node))
         };
         let stop = || phase == Phase::During && (self.registry.closed() || is_cut_short());

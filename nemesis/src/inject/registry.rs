@@ -10,7 +10,7 @@ use std::{
 use history::fault::FaultId;
 
 use crate::{
-    Kind,
+    Kind, Trouble,
     plan::{Plan, Probe, Role},
 };
 
@@ -43,6 +43,18 @@ impl State {
                 nodes.map(|node| (node.to_owned(), *fault))
             })
             .collect()
+    }
+    /// Returns those of the busy nodes that are in the way of a kind of fault. A node whose disk is only slow can still be given work.
+    pub(super) fn busy_for(&self, kind: Kind) -> BTreeMap<String, FaultId> {
+        let mut busy = self.busy();
+        if matches!(kind, Kind::Maintenance | Kind::MoveLeader) {
+            let delays = |plan: &Plan| {
+                plan.kind == Kind::Disk
+                    && Trouble::recorded(&plan.what).is_some_and(Trouble::only_delays)
+            };
+            busy.retain(|_, fault| !delays(&self.active[fault].plan));
+        }
+        busy
     }
     /// Finds a fault in force that needs the same resource as this plan, such as `the clock of n2`. Returns the fault and the
     /// resource.

@@ -10,19 +10,22 @@ use subject::crashes::Tally;
 
 use super::{
     Plan,
+    diagnose::Causes,
     origin::{Origin, Task},
     queue::{Class, FAILED, LATE, Queue},
     trial::{End, Tried},
 };
+use crate::recorded::signature::Mark;
 
 /// The memory for recordings of recoveries. Beyond it, their states come before those that would add more.
 const MEMORY: u64 = 1 << 30;
-/// The largest number of bugs that are kept.
+/// The largest number of bugs that are kept. Those of the first start, and those whose cause is open, count apart.
 const BUGS: usize = 8;
 
 pub(super) struct Board {
     shared: Mutex<Shared>,
     news: Condvar,
+    causes: Mutex<Causes>,
 }
 
 pub(super) struct Shared {
@@ -36,6 +39,10 @@ pub(super) struct Shared {
     rounds: Option<u32>,
     /// What has come of each trouble at a start, by its shape and by whether the power failed. `None` while a trial waits for it.
     troubles: HashMap<Trouble, Option<End>>,
+    /// The failures to which those shapes have led.
+    pub(super) marks: HashMap<String, Mark>,
+    /// The number of sought states that have passed.
+    pub(super) sought: u64,
     recoveries: Vec<(Weak<Origin>, u64)>,
     /// The first trial of each bug.
     pub(super) bugs: Vec<Tried>,
@@ -57,6 +64,8 @@ impl Board {
             is_over: false,
             rounds: plan.options.rounds.map(Into::into),
             troubles: HashMap::new(),
+            marks: HashMap::new(),
+            sought: 0,
             recoveries: Vec::new(),
             bugs: Vec::new(),
             example: None,
@@ -65,6 +74,7 @@ impl Board {
         Self {
             shared: Mutex::new(shared),
             news: Condvar::new(),
+            causes: Mutex::default(),
         }
     }
 
@@ -72,8 +82,23 @@ impl Board {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Returns what is known about causes. Only one bench at a time makes experiments, so that none are made twice.
+    pub(super) fn causes(&self) -> MutexGuard<'_, Causes> {
+        self.causes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the way in which a trial has failed.
+    pub(super) fn mark(&self, tried: &Tried) -> Option<Mark> {
+        match &tried.end {
+            End::Failed(mark) => Some(mark.clone()),
+            End::FailedAgain => self.lock().marks.get(tried.trouble.as_ref()?).cloned(),
+            _ => None,
+        }
+    }
+
     /// Begins the trials, for this long.
     pub(super) fn open(&self, tasks: Vec<(Class, Task)>, time: Duration) {
+        self.causes().first.clone_from(&tasks);
         let mut shared = self.lock();
         shared.add(tasks);
         (shared.until, shared.busy) = (Instant::now().checked_add(time), 0);
@@ -152,15 +177,19 @@ impl Board {
     ) {
         let mut shared = self.lock();
         if let Some(trouble) = trouble {
-            match tried.end {
-                End::Failed(_) => shared.troubles.insert(trouble, Some(End::FailedAgain)),
+            match &tried.end {
+                // Servers that were only late have not caused what their clients saw.
+                End::Failed(mark) if !mark.says().is_empty() => {
+                    shared.marks.insert(trouble.0.clone(), mark.clone());
+                    shared.troubles.insert(trouble, Some(End::FailedAgain))
+                }
                 End::Excused => shared.troubles.insert(trouble, Some(End::Excused)),
                 _ => shared.troubles.remove(&trouble),
             };
         }
         let is_failed = matches!(tried.end, End::Failed(_) | End::FailedAgain);
         match &tried.end {
-            End::Passed => {}
+            End::Passed => shared.sought += u64::from(class.is_sought),
             End::PutOff => shared.queue.put_off(&class, LATE),
             _ => shared
                 .queue
@@ -247,7 +276,19 @@ impl Shared {
         };
         match &tried.end {
             End::Failed(_) => {
-                self.bugs.len() < BUGS && self.bugs.iter().all(|bug| bug.end != tried.end)
+                let sort = |it: &Tried| {
+                    it.diagnosis
+                        .as_ref()
+                        .map(|it| (it.cause.tested, it.cause.first_start))
+                };
+                let like = Vec::from_iter(
+                    self.bugs
+                        .iter()
+                        .filter(|bug| sort(tried).is_none() || sort(bug) == sort(tried)),
+                );
+                like.len() < BUGS
+                    && (matches!(sort(tried), Some((true, _)))
+                        || like.iter().all(|bug| bug.end != tried.end))
             }
             End::FailedAgain | End::PutOff => false,
             _ => self

@@ -18,7 +18,7 @@ use super::{
     bench::Bench,
     board::Board,
     crash::{Crash, Stage},
-    keep,
+    diagnose, keep,
     origin::Origin,
     record::Recorded,
     trial::{Attempt, End, Tried},
@@ -98,6 +98,14 @@ fn find_early_stage(
     board: &Board,
     origin: &mut Origin,
 ) -> Result<Option<&'static str>, Failure> {
+    if plan
+        .options
+        .cause
+        .as_ref()
+        .is_some_and(|it| !it.first_start)
+    {
+        return Ok(None);
+    }
     let processes = bench.service.system().processes();
     if processes.is_some_and(|it| it.installs_data()) {
         return Ok(Some("the first start runs an installer, and is not cut"));
@@ -145,6 +153,7 @@ fn explore(
     let (origin, usual) = (Arc::new(origin), bench.usual);
     let tally = |change: &dyn Fn(&mut subject::crashes::Tally)| change(&mut board.lock().tally);
     let (coming, is_stuck) = (AtomicUsize::new(0), AtomicBool::new(false));
+    let has_sought = AtomicBool::new(false);
     let further = || {
         let made = further_bench(plan, board, &origin, usual);
         coming.fetch_sub(1, Relaxed);
@@ -172,7 +181,9 @@ fn explore(
     let worked = std::thread::scope(|scope| {
         let mut crew = vec![scope.spawn(|| {
             closing(&mut || {
-                board.open(origin.tasks(plan.ways), plan.left());
+                let tasks = diagnose::seek(plan, origin.tasks(plan.ways));
+                has_sought.store(tasks.iter().any(|it| it.0.is_sought), Relaxed);
+                board.open(tasks, plan.left());
                 try_states(plan, bench, board)
             })
         })];
@@ -199,7 +210,7 @@ fn explore(
             };
             coming.fetch_add(more, Relaxed);
             crew.extend((0..more).map(|_| scope.spawn(|| closing(&mut || further()))));
-            if plan.stop.is_stopped() {
+            if plan.relay.is_closing() {
                 board.close();
             }
             std::thread::sleep(BEAT);
@@ -213,7 +224,33 @@ fn explore(
         it.seconds = began.elapsed().as_secs_f64();
         it.notes.extend(notes.iter().map(|it| (*it).to_owned()));
     });
+    if plan.options.cause.is_some() {
+        judge_search(board, &origin, has_sought.into_inner());
+    }
     worked
+}
+
+/// Says what a pass is worth if the run has looked for a cause. A fix may remove the very operation, but the work must have been done.
+fn judge_search(board: &Board, origin: &Origin, has_sought: bool) {
+    let shared = &mut *board.lock();
+    let undone = origin.faults.iter().find(|it| !it.ok);
+    match (has_sought, shared.sought, undone) {
+        _ if !shared.bugs.is_empty() => {}
+        (true, 0, _) => shared
+            .tally
+            .doubt(Some("no state of the cause has passed".to_owned())),
+        (true, passed, _) => shared.tally.notes.push(format!(
+            "states like those of the cause that have passed: {passed}"
+        )),
+        (false, _, Some(chore)) => shared.tally.doubt(Some(format!(
+            "the recording has no state of the cause, and {} had no effect",
+            chore.what
+        ))),
+        (false, _, None) => shared
+            .tally
+            .notes
+            .push("the recording has no state of the cause any more".to_owned()),
+    }
 }
 
 /// Tries a state in which nothing is lost. Before the servers have ever worked, they get only their usual time.
@@ -307,14 +344,16 @@ fn try_states(plan: &Plan<'_>, bench: &mut Bench, board: &Board) -> Result<(), F
             crash: origin.crash(state, stage, nodes),
             twin: twin.as_ref().map(|it| it as _),
             journal: &origin.journal,
-            records: origin.after.is_none(),
+            records: origin.after.is_none()
+                && plan
+                    .options
+                    .cause
+                    .as_ref()
+                    .is_none_or(|it| it.needs.len() > 1),
             gate: &gate,
         };
         let mut tried = bench.try_state(plan, &attempt)?;
-        let further = tried
-            .recovery
-            .take()
-            .map(|it| Arc::new(it).tasks(plan.ways));
+        let further = diagnose::seek(plan, tried.further(plan, &task));
         let (fillings, time) = (attempt.fillings, began.elapsed());
         if tried.end != End::Passed {
             let what = tried
@@ -328,13 +367,21 @@ fn try_states(plan: &Plan<'_>, bench: &mut Bench, board: &Board) -> Result<(), F
             ));
         }
         let spent = (awaited.take(), time, time > bench.usual * 10 + SLOW);
-        board.finish(
-            (class, task.clone()),
-            &tried,
-            spent,
-            further.unwrap_or_default(),
+        board.finish((class.clone(), task.clone()), &tried, spent, further);
+        let Some(mark) = board.mark(&tried).filter(|it| !it.is_documented()) else {
+            keep::offer(plan, bench, board, tried, Some(&fillings))?;
+            continue;
+        };
+        plan.relay.examining.fetch_add(1, Relaxed);
+        let examined = diagnose::examine(
+            plan,
+            bench,
+            board,
+            (class.clone(), task.clone()),
+            (tried, mark),
         );
-        keep::offer(plan, bench, board, tried, Some(&fillings))?;
+        plan.relay.examining.fetch_sub(1, Relaxed);
+        examined?;
     }
     Ok(())
 }

@@ -29,7 +29,7 @@ use crate::{
     },
     output::ui::Ui,
     process::signals::Signals,
-    recorded::{logs, remains, server_settings},
+    recorded::{causes, logs, remains, server_settings},
 };
 
 /// The beginning of the name of a scratch folder.
@@ -108,7 +108,10 @@ pub(super) fn offer(
         &format!("✗ {}, after {after}", tried.title),
         500,
     ));
-    if plan.config.run.fail_fast && !mark.is_documented() {
+    let sought = plan.options.cause.as_ref().zip(tried.diagnosis.as_ref());
+    if plan.config.run.fail_fast && !mark.is_documented()
+        || sought.is_some_and(|(cause, found)| cause.is(&found.cause))
+    {
         board.close();
         plan.stop.stop();
     }
@@ -124,6 +127,10 @@ pub(super) fn offer(
                     remains::compress(archive, &path).map_err(broken(&path))?;
                 }
             }
+            tried
+                .diagnosis
+                .iter()
+                .try_for_each(|it| tried.dir.write_json(causes::FILE, it))?;
             Ok(tried.dir.write_json(remains::CRASH, crash)?)
         });
     board.lock().keep(tried);
@@ -181,6 +188,9 @@ pub(super) fn again(
     let (tried, board) = (bench.try_state(plan, &attempt)?, Board::new(plan));
     plan.go_on()?;
     board.lock().tally.states = 1;
+    let limit = "these directories were written by the program of that run, so they show a fix of its recovery, but none of how it writes; \
+                 `schism shrink` on that run writes a file that records anew";
+    board.lock().tally.notes.push(limit.to_owned());
     board.lock().count(&tried.end);
     offer(plan, bench, &board, tried, Some(&attempt.fillings))?;
     Ok(board)
@@ -196,7 +206,14 @@ pub(super) fn conclude(
 ) -> Result<Concluded, Failure> {
     let mut shared = board.lock();
     let (mut tally, mut kept) = (shared.tally.clone(), std::mem::take(&mut shared.bugs));
-    kept.sort_by_key(|bug| matches!(&bug.end, End::Failed(mark) if mark.is_documented()));
+    kept.sort_by_key(|bug| {
+        (
+            matches!(&bug.end, End::Failed(mark) if mark.is_documented()),
+            bug.diagnosis
+                .as_ref()
+                .is_some_and(|it| it.cause.first_start),
+        )
+    });
     kept.extend(shared.example.take().filter(|_| kept.is_empty()));
     ui.note(&tally.words());
     tally.notes.iter().for_each(|note| ui.note(note));

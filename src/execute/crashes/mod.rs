@@ -7,13 +7,15 @@
 //! ```
 //! `record` makes the first recording. An `origin` is a recording with its calls and faults, and makes a `crash` of each state. The `queue`
 //! orders the states. A `bench` is a lab whose nodes have a resident process, and `crew` adds benches while processors are idle. A `trial`
-//! leaves the record of an ordinary run, so the ordinary checkers judge it. The `board` counts the results, and `keep` turns the first
+//! leaves the record of an ordinary run, so the ordinary checkers judge it. The `board` counts the results, `diagnose` finds the cause
+//! of each failure, and `keep` turns the smallest
 //! trial of each bug into a run's folder.
 
 mod bench;
 mod board;
 mod crash;
 mod crew;
+mod diagnose;
 mod keep;
 mod origin;
 mod queue;
@@ -22,7 +24,10 @@ mod trial;
 
 use std::{
     path::Path,
-    sync::Arc,
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicUsize, Ordering::Relaxed},
+    },
     time::{Duration, Instant},
 };
 
@@ -59,6 +64,7 @@ struct Plan<'a> {
     began: Instant,
     /// Ends all trials: at a signal, or at the first bug with `--fail-fast`.
     stop: StopToken,
+    relay: &'a Relay,
     ui: &'a Arc<Ui>,
 }
 
@@ -69,12 +75,31 @@ impl Plan<'_> {
     }
 }
 
-/// Passes a signal on to the trials.
-struct Relay(StopToken);
+/// Passes a signal on to the trials. The first one lets the experiments on a failure end.
+struct Relay {
+    stop: StopToken,
+    /// The number of failures that are being examined.
+    examining: AtomicUsize,
+    wished: OnceLock<Instant>,
+}
 
 impl Hears for Relay {
     fn wish(&self, _: Wish, _: Exit) {
-        self.0.stop();
+        if self.wished.set(Instant::now()).is_err() || self.examining.load(Relaxed) == 0 {
+            self.stop.stop();
+        }
+    }
+}
+
+impl Relay {
+    /// Returns whether no further trial may begin, and ends those that have had their time.
+    fn is_closing(&self) -> bool {
+        if self.wished.get().is_some_and(|at| {
+            self.examining.load(Relaxed) == 0 || at.elapsed() > Duration::from_secs(15)
+        }) {
+            self.stop.stop();
+        }
+        self.stop.is_stopped() || self.wished.get().is_some()
     }
 }
 
@@ -96,7 +121,11 @@ pub(super) fn run(
         ..
     } = ready;
     let signals = Signals::watch()?;
-    let relay = Arc::new(Relay(StopToken::new()));
+    let relay = Arc::new(Relay {
+        stop: StopToken::new(),
+        examining: AtomicUsize::new(0),
+        wished: OnceLock::new(),
+    });
     signals.tell(&relay);
     let _ear = signals.listen()?;
     let scratch = Scratch::new()?;
@@ -113,7 +142,8 @@ pub(super) fn run(
         ways: ways(&config),
         scratch: &scratch,
         began: Instant::now(),
-        stop: relay.0.clone(),
+        stop: relay.stop.clone(),
+        relay: &relay,
         ui,
     };
     plan.go_on()?;

@@ -26,6 +26,8 @@ pub(super) struct Origin {
     pub(super) faults: Vec<FaultEvent>,
     /// The crash whose recovery this is.
     pub(super) after: Option<Crash>,
+    /// The state that it has left.
+    pub(super) parent: Option<Task>,
     /// The time from which the cluster was ready for the workload.
     pub(super) ready: Nanos,
     /// The stage before that time. `None` if no crash may fall there.
@@ -42,7 +44,7 @@ pub(super) struct Task {
 }
 
 impl Origin {
-    fn time(&self, instant: Instant) -> Nanos {
+    pub(super) fn time(&self, instant: Instant) -> Nanos {
         Nanos(instant.saturating_duration_since(self.zero).as_nanos() as u64)
     }
 
@@ -93,6 +95,8 @@ impl Origin {
             let class = Class {
                 name: format!("{} {stage:?} {is_promised} {is_inherited}", state.class),
                 is_second: self.after.is_some(),
+                is_early: stage != Stage::Working,
+                is_sought: false,
                 rank: match (is_promised, state.loses_power, self.after.is_some()) {
                     (true, ..) if is_inherited => 0,
                     (_, false, false) => 1,

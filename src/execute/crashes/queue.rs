@@ -10,12 +10,19 @@ pub(super) const FAILED: u32 = 3;
 /// The same if the servers did not serve on it, which costs much time.
 pub(super) const LATE: u32 = 1_000_000;
 
+/// The least number of rounds for a class that is sought.
+const SOUGHT: u32 = 16;
+
 /// States that are probably alike.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Class {
     pub(super) name: String,
     /// Whether they are crashes during a recovery.
     pub(super) is_second: bool,
+    /// Whether they are crashes during the first start.
+    pub(super) is_early: bool,
+    /// Whether the run looks for a cause that points to them. They then come first, and get [`SOUGHT`] rounds.
+    pub(super) is_sought: bool,
     /// Within a round, the lowest rank comes first.
     pub(super) rank: u8,
 }
@@ -65,20 +72,34 @@ impl<T> Queue<T> {
     /// come first.
     pub(super) fn take(&mut self, rounds: Option<u32>, drains: bool) -> Option<(Class, T)> {
         let is_open = |line: &&mut Line<T>| {
-            !line.waiting.is_empty() && rounds.is_none_or(|most| line.round < most)
+            !line.waiting.is_empty()
+                && rounds.is_none_or(|most| {
+                    line.round < most.max(SOUGHT * u32::from(line.class.is_sought))
+                })
         };
         let open = self.lines.iter_mut().filter(is_open);
-        let line =
-            open.min_by_key(|line| (drains && !line.class.is_second, line.round, line.class.rank))?;
+        let line = open.min_by_key(|line| {
+            (
+                drains && !line.class.is_second,
+                !line.class.is_sought,
+                line.round,
+                line.class.rank,
+            )
+        })?;
         (self.drawn, line.round) = (self.drawn + 1, line.round + 1);
         let place = self.seed.nth(self.drawn).0 % line.waiting.len() as u64;
         Some((line.class.clone(), line.waiting.swap_remove(place as usize)))
     }
 
-    /// Lets a class sit out some rounds.
+    /// Lets a class sit out some rounds. The states of a first start often fail together, so they all sit out a few.
     pub(super) fn put_off(&mut self, class: &Class, rounds: u32) {
-        if let Some(place) = self.places.get(class) {
-            self.lines[*place].round = self.lines[*place].round.saturating_add(rounds);
+        for line in &mut self.lines {
+            let more = if line.class == *class {
+                rounds
+            } else {
+                FAILED * u32::from(class.is_early && line.class.is_early)
+            };
+            line.round = line.round.saturating_add(more);
         }
     }
 }
@@ -89,6 +110,8 @@ mod tests {
 
     fn class(name: char) -> Class {
         Class {
+            is_early: false,
+            is_sought: false,
             name: name.into(),
             is_second: name == 'c',
             rank: u8::from(name != 'b'),

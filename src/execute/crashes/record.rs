@@ -85,6 +85,7 @@ pub(super) fn record(
         journal: log.journal()?,
         faults: log.faults.clone(),
         after: None,
+        parent: None,
         ready,
         early: None,
     };

@@ -36,9 +36,11 @@ use super::{
     Plan,
     bench::{Bench, Start, When},
     crash::{Crash, DOWN, Fault, Stage},
-    origin::Origin,
+    origin::{Origin, Task},
+    queue::Class,
 };
 use crate::{
+    cause::Diagnosis,
     execute::{
         drive,
         heal::{Recovered, Recovering},
@@ -89,9 +91,25 @@ pub(super) struct Tried {
     /// The warning about a server that ended at a start.
     pub(super) started_again: Option<String>,
     pub(super) crash: Option<Crash>,
-    pub(super) recovery: Option<Origin>,
+    recovery: Option<Origin>,
+    /// The shape of what was wrong at a start.
+    pub(super) trouble: Option<String>,
+    pub(super) diagnosis: Option<Diagnosis>,
     /// If the servers came back at once, the time that they took for it, and the time of the calls.
     pub(super) took: Option<[Duration; 2]>,
+}
+
+impl Tried {
+    /// Takes the states of the recovery from a state.
+    pub(super) fn further(&mut self, plan: &Plan<'_>, parent: &Task) -> Vec<(Class, Task)> {
+        let recovery = self.recovery.take().map(|it| Origin {
+            parent: Some(parent.clone()),
+            ..it
+        });
+        recovery
+            .map(|it| Arc::new(it).tasks(plan.ways))
+            .unwrap_or_default()
+    }
 }
 
 impl Drop for Tried {
@@ -311,6 +329,8 @@ impl Log {
             title: String::new(),
             crash: None,
             recovery: None,
+            trouble: None,
+            diagnosis: None,
             took: None,
         }
     }
@@ -387,6 +407,7 @@ struct Trial<'a> {
     took: Option<[Duration; 2]>,
     /// The shape of the last warning of a single server that was late. The health check gives one answer for many causes.
     warning: String,
+    trouble: Option<String>,
 }
 
 /// How a life of the servers has ended.
@@ -444,6 +465,7 @@ impl Bench {
             ready: None,
             took,
             warning: String::new(),
+            trouble: None,
         };
         let mut lived = trial.live(self, fresh.as_ref(), start, attempt.journal)?;
         let mut recovery = None;
@@ -465,6 +487,7 @@ impl Bench {
                     journal: journal.clone(),
                     faults: trial.crash.faults.clone(),
                     after: Some(trial.crash.clone()),
+                    parent: None,
                     ready,
                     early: Some(stage),
                 });
@@ -487,6 +510,7 @@ impl Bench {
             crash,
             took,
             warning,
+            trouble,
             ..
         } = trial;
         let mut tried = match lived {
@@ -500,7 +524,7 @@ impl Bench {
             mark.signature += &warning;
         }
         tried.recovery = recovery.filter(|_| tried.end == End::Passed);
-        (tried.crash, tried.took) = (Some(crash), took);
+        (tried.crash, tried.took, tried.trouble) = (Some(crash), took, trouble);
         Ok(tried)
     }
 
@@ -565,7 +589,7 @@ impl Trial<'_> {
         };
         let mut recovered = Recovered::default();
         if let Some((shape, ended)) = trouble {
-            self.took = None;
+            (self.took, self.trouble) = (None, Some(shape.clone()));
             if let Some(end) = (self.attempt.gate)(&self.crash, &shape) {
                 return Ok(Lived::Early(end));
             }

@@ -8,7 +8,7 @@ use subject::exit::Failure;
 
 use super::Swarm;
 use crate::{
-    config::{CRASHES, FOR_CRASHES, LabChoice, Layers},
+    config::{CRASHES, FOR_CRASHES, Layers},
     hunt::{deck::Deck, stress::Stress},
 };
 
@@ -39,11 +39,9 @@ impl Swarm {
     /// Returns whether the nodes and the user's settings allow crash states.
     pub(super) fn can_crash(&self) -> bool {
         let is_free = self.is_free("faults") && self.is_free("schedule") && self.memory.is_some();
-        let has_lab = matches!(self.config.cluster.lab, Some(LabChoice::Nodes(_)))
-            && self.config.cluster.supervised.is_none();
         let has_disk = self.config.run.filesystem == Filesystem::Simulated
             && self.survey.faults.contains(&Kind::LoseUnsynced);
-        is_free && has_lab && has_disk && self.survey.abilities.has_states
+        is_free && self.config.has_own_lab() && has_disk && self.survey.abilities.has_states
     }
 
     /// Sets the faults, the load and the schedule of a cluster. Returns the name under which it is remembered. `setup` counts from 0.

@@ -10,7 +10,7 @@ use workloads::{
 
 use super::{Swarm, WORKLOAD, allows};
 use crate::{
-    config::{Layers, Rate},
+    config::{Layers, Rate, can_be_read},
     execute::survey::Abilities,
     hunt::{
         deck::{Deck, name},
@@ -74,12 +74,6 @@ fn weight(workload: &str, manner: Manner) -> f64 {
         (UniqueIds::NAME, _) => 0.5,
         _ => 1.0,
     }
-}
-
-/// Returns whether reads show the data of a workload, and leave it as it is.
-pub(super) fn can_be_read(workload: &str) -> bool {
-    let workload = subject::named(workload).ok().and_then(|it| it.workload);
-    workload.is_some_and(|it| it.driven.can_be_read())
 }
 
 impl Swarm {

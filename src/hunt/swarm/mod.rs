@@ -25,6 +25,7 @@ use crate::{
     execute::survey::{Abilities, Survey},
     registry,
     registry::{RegisteredTarget, TargetKind, placeholders},
+    repeat::replay::Replay,
 };
 
 /// The origin of every value that a hunt sets.
@@ -117,6 +118,39 @@ pub(super) struct Plan {
 }
 
 impl Plan {
+    /// Returns the plan of a run that repeats a bug.
+    pub(super) fn again(replay: &Replay, what: String) -> Result<Self, Failure> {
+        let ((layers, seed), config) = (replay.parts(), replay.config()?);
+        let (nodes, crashes) = (
+            if let Some(LabChoice::Nodes(count)) = config.cluster.lab {
+                count.into()
+            } else {
+                1
+            },
+            replay.is_of_crashes(),
+        );
+        Ok(Self {
+            layers: layers.clone(),
+            seed,
+            workload: config.workload.0,
+            nodes,
+            setup: String::new(),
+            what,
+            options: Vec::new(),
+            crashes: crashes.then(String::new),
+            manner: if crashes {
+                Manner::Crashes
+            } else {
+                Manner::Blind
+            },
+        })
+    }
+
+    /// Returns whether the hunt has drawn the cluster.
+    pub(super) fn is_drawn(&self) -> bool {
+        !self.setup.is_empty()
+    }
+
     #[cfg(test)]
     pub(super) fn example(nodes: usize, crashes: bool) -> Self {
         Self {
@@ -124,7 +158,7 @@ impl Plan {
             seed: Seed(1),
             workload: "register",
             nodes,
-            setup: String::new(),
+            setup: "1".to_owned(),
             what: String::new(),
             options: Vec::new(),
             crashes: crashes.then(String::new),

@@ -134,7 +134,7 @@ impl Swarm {
     fn focus(&self, layers: &mut Layers) -> Result<(), Failure> {
         let config = layers.config()?;
         let name = config.workload.0;
-        if !super::load::can_be_read(name) {
+        if !crate::config::can_be_read(name) {
             // Each client may be a consumer.
             return self.put(layers, "run.concurrency", "4n");
         }

@@ -1,12 +1,13 @@
 //! Feeds the tally with the outcomes of runs that never ran.
 
+use checkers::health::NO_RECOVERY;
 use reports::{
     across::Fingerprint,
-    hunt::{Covered, Evidence, Hunt, Map, Ordeal},
+    hunt::{Bug, Covered, Evidence, Hunt, Map, Ordeal},
 };
 
 use super::*;
-use crate::campaign::Ended;
+use crate::{campaign::Ended, repeat::outcome::Symptom};
 
 fn tally(needs: Ordeal, nodes: usize) -> Tally {
     let (mut hunt, mut covered, mut evidence) = <(Hunt, Covered, Evidence)>::default();
@@ -67,6 +68,10 @@ fn failure(code: &str, caveat: Option<&str>) -> Outcome {
         signature: String::new(),
         caveat: caveat.map(str::to_owned),
         after: Vec::new(),
+        seen: Default::default(),
+        first_suspect: None,
+        bug: None,
+        is_cured: false,
     };
     Outcome {
         symptoms: vec![symptom],
@@ -176,4 +181,81 @@ fn a_symptom_is_listed_once_and_only_a_new_bug_needs_no_evidence() {
         assert_eq!([1, 3].map(|nodes| tally.after(nodes, &outcome)), exits);
         assert!(matches!(tally.record.hunt.bugs[..], [Bug { seen: 2, .. }]));
     }
+}
+
+const WAL: &str = "{ fault: lose-unsynced, takes: [write wal] }";
+const ERROR: &str = "{ fault: disk, how: write }";
+
+fn caused(code: &str, needs: &[&str], tested: bool) -> Outcome {
+    let mut outcome = failure(code, None);
+    let seen = &mut outcome.symptoms[0].seen;
+    seen.diagnosis.cause = serde_yaml::from_str(&format!(
+        "{{ needs: [{}], shows: {code}, tested: {tested} }}",
+        needs.join(",")
+    ))
+    .unwrap();
+    seen.had = seen.cause().needs.clone();
+    outcome
+}
+
+fn accepting(id: &Fingerprint) -> Tally {
+    let mut tally = tally(Ordeal::Strike, 1);
+    let entry = format!("{{ fingerprint: '{id}', case: kv, title: lost, since: 2026-01-01 }}");
+    tally
+        .baseline
+        .entries
+        .accept(serde_yaml::from_str(&entry).unwrap());
+    tally
+}
+
+#[test]
+fn an_accepted_cause_covers_its_new_symptoms_and_nothing_that_is_only_perhaps_the_same() {
+    let cause = caused("lost-write", &[WAL], true).symptoms[0]
+        .seen
+        .cause()
+        .clone();
+    for (outcome, exit, is_perhaps) in [
+        (caused("G0", &[WAL], true), Exit::Pass, false),
+        (caused("lost-write", &[ERROR], true), Exit::Fail, false),
+        (caused("lost-write", &[ERROR, WAL], false), Exit::Fail, true),
+    ] {
+        let mut tally = accepting(&cause.id("kv"));
+        tally.baseline.causes.insert(cause.id("kv"), cause.clone());
+        tally.after(1, &outcome);
+        tally.regroup();
+        assert_eq!(
+            (
+                tally.conclude(),
+                tally.record.hunt.summary().contains("perhaps the same")
+            ),
+            (exit, is_perhaps)
+        );
+    }
+}
+
+#[test]
+fn an_entry_of_a_released_baseline_covers_its_symptom_whatever_the_cause() {
+    let mut tally = accepting(&Fingerprint::new("kv", "lost-write", "", None));
+    let exits = [("lost-write", WAL), ("lost-write", ERROR), ("G0", WAL)]
+        .map(|(code, need)| tally.after(1, &caused(code, &[need], true)));
+    assert_eq!(exits, [Exit::Pass, Exit::Pass, Exit::Fail]);
+    assert!(tally.accepts_symptom(&tally.record.hunt.bugs[0].id));
+}
+
+#[test]
+fn a_cause_that_is_found_late_takes_in_its_earlier_symptoms() {
+    let mut tally = tally(Ordeal::Strike, 1);
+    for outcome in [
+        caused("G0", &[WAL], false),
+        caused("G1a", &[ERROR, WAL], false),
+        caused("lost-write", &[WAL], true),
+    ] {
+        tally.after(1, &outcome);
+        tally.regroup();
+    }
+    let hunt = &tally.record.hunt;
+    assert!(
+        matches!(hunt.listed()[..], [bug @ Bug { seen: 2, .. }] if hunt.below(bug).len() == 1),
+        "{hunt:?}"
+    );
 }

@@ -9,6 +9,7 @@ use std::{
 use rangemap::RangeSet;
 
 use super::{file::Loss, past::Past};
+use crate::moments::shape::of_path;
 
 /// The largest number of lines for one directory.
 const LINES: usize = 200;
@@ -159,6 +160,26 @@ pub(super) fn of_name(undone: &Undone) -> Line {
         rank,
         format!("{path}: {deed} undone{size}; made {age} earlier; {directory} was not synced"),
     )
+}
+
+/// Reads a line back. Returns the moments whose effect was lost: `write log.#`.
+pub fn moments_taken(line: &str) -> Vec<String> {
+    let (path, rest) = line.split_once(": ").unwrap_or_default();
+    let moment = |part: &str| match part.split_once(" undone").map(|it| it.0) {
+        Some("creation") => Some(format!("create {}", of_path(path))),
+        Some("removal") => Some(format!("remove {}", of_path(path))),
+        Some(other) => Some(format!(
+            "rename {}",
+            of_path(other.strip_prefix("rename from ")?)
+        )),
+        None if part.starts_with("lost a change") => Some(format!("truncate {}", of_path(path))),
+        None => (part.starts_with("lost ") || part.ends_with("→ 0"))
+            .then(|| format!("write {}", of_path(path))),
+    };
+    let mut all = Vec::from_iter(rest.split("; ").filter_map(moment));
+    // A real filesystem shows only sizes.
+    all.extend((all.is_empty() && rest.contains('→')).then(|| format!("write {}", of_path(path))));
+    all
 }
 
 /// Returns the texts of the lines by their rank.

@@ -152,6 +152,27 @@ impl Fetcher<'_> {
         }))
     }
 
+    /// Returns the releases that the registries list between two, in their order.
+    pub(super) fn between(
+        &self,
+        first: &Version,
+        last: &Version,
+    ) -> Result<Vec<Version>, FetchError> {
+        let mut all = Vec::new();
+        for source in self.software.sources {
+            let fits = source.prefix == first.prefix()
+                && source.processor.is_none_or(|it| it == env::consts::ARCH);
+            if fits && is_installed(tool(source.registry)) {
+                let releases = self.versions(source)?.into_iter().filter(Version::is_final);
+                all.extend(releases.map(|it| Version::new(format!("{}{it}", source.prefix))));
+            }
+        }
+        all.retain(|it| first < it && it < last);
+        all.sort();
+        all.dedup();
+        Ok(all)
+    }
+
     fn versions(&self, source: &Source) -> Result<Vec<Version>, FetchError> {
         let name = self.software.name;
         let doing = format!("asking {} for the versions of {name}", source.registry());

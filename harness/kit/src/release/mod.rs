@@ -244,6 +244,16 @@ impl Release {
         self.padding
     }
 
+    /// Returns the releases that the registries list between two, in their order. `progress` is that of [`fetch`](Self::fetch).
+    pub fn between(
+        &self,
+        first: &Version,
+        last: &Version,
+        progress: &dyn Fn(&str) -> bool,
+    ) -> Result<Vec<Version>, FetchError> {
+        self.fetcher(progress).between(first, last)
+    }
+
     /// Fetches the releases that this machine lacks. Returns the exact version for each option of [`Deployment`] that names one.
     /// `progress` gets a line every few seconds, and can end the work by returning false.
     pub fn fetch(

@@ -235,6 +235,11 @@ pub enum Remark {
     Retried(ProcessExit),
     /// More about the [`Standstill`] of an episode.
     Stalled(Stalled),
+    /// A step of a written story was not taken.
+    Untold {
+        /// The step, and the reason.
+        why: String,
+    },
     /// Any other line.
     #[serde(other)]
     Other,
@@ -269,6 +274,7 @@ pub struct Health {
     /// The circumstances of a standstill.
     pub stalled: Stalled,
     retried: Vec<ProcessExit>,
+    untold: Option<String>,
 }
 
 impl Health {
@@ -281,6 +287,7 @@ impl Health {
                 Remark::Data(data) => health.data = Some(data),
                 Remark::Retried(exit) => health.retried.push(exit),
                 Remark::Stalled(it) => health.stalled = it,
+                Remark::Untold { why } => _ = health.untold.get_or_insert(why),
                 Remark::Other => {}
             }
         }
@@ -354,6 +361,17 @@ pub fn judge(run: &Circumstances) -> Judged {
         replicas::judge(&excuses, &mut judged);
         if let Some(data) = &run.health.data {
             data.judge(&mut judged);
+        }
+        if let Some(text) = run.health.untold.clone() {
+            let (code, remedy) = (
+                "coverage/script-not-followed".to_owned(),
+                "read log.txt, and change the step or the cluster".to_owned(),
+            );
+            judged.add(
+                "story",
+                "every step of the story was taken",
+                Verdict::Unknown(Cause { code, text, remedy }),
+            );
         }
         let differs = |node: &&String| {
             let why = excuses.for_divergence(node, Nanos(u64::MAX));

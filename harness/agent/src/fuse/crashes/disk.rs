@@ -395,6 +395,67 @@ impl Disk {
         (words, format!("{what} {}", of_path(&path)))
     }
 
+    /// Returns an operation as a search names its moment.
+    pub(super) fn moment(&self, deed: &Deed) -> Option<String> {
+        let (op, path) = match deed {
+            Deed::Change(file, one) if matches!(one.change, Change::Resize { .. }) => {
+                ("truncate", self.path(*file))
+            }
+            Deed::Change(file, _) => ("write", self.path(*file)),
+            Deed::Name(Naming::Link(name, _), _) => ("create", self.path_of(name)),
+            Deed::Name(Naming::Remove(name), _) => ("remove", self.path_of(name)),
+            Deed::Name(Naming::Rename(from, _) | Naming::Exchange(from, _), _) => {
+                ("rename", self.path_of(from))
+            }
+            Deed::Sync(file) => ("sync", self.path(*file)),
+            Deed::Settled(..) | Deed::Committed(_) | Deed::Attributes(..) => return None,
+        };
+        Some(format!("{op} {}", of_path(&path.to_string_lossy())))
+    }
+
+    /// Returns the files whose writes a crash loses, each with its shape.
+    pub(super) fn files_lost(&self, way: Way) -> Vec<(Id, String)> {
+        let written = self
+            .lost(way)
+            .filter(|(_, all)| all.iter().any(|it| it.change.written().is_some()));
+        written
+            .map(|(file, _)| (file, of_path(&self.path(file).to_string_lossy())))
+            .collect()
+    }
+
+    /// See [`Taken::moments`](super::Taken::moments).
+    pub(super) fn moments_lost(&self, way: Way) -> Vec<String> {
+        let sizes = self.lost(way).filter_map(|(file, all)| {
+            let first = all.into_iter().find(|it| it.change.written().is_none())?;
+            Some((first.at, Deed::Change(file, first.clone())))
+        });
+        let names = self
+            .undone(way)
+            .take(1)
+            .map(|(at, it)| (*at, Deed::Name(it.clone(), None)));
+        match sizes.chain(names).min_by_key(|it| it.0) {
+            Some((_, deed)) => Vec::from_iter(self.moment(&deed)),
+            None => self
+                .files_lost(way)
+                .iter()
+                .map(|it| format!("write {}", it.1))
+                .collect(),
+        }
+    }
+
+    /// Returns the ways that give back half of the lost end of the journal, a quarter, and so on down to one entry.
+    pub(super) fn shorter(&self, way: Way) -> Vec<Way> {
+        let lost = self
+            .entries()
+            .filter(|at| matches!(way, Way::Names(from) if *at >= from));
+        let lost = Vec::from_iter(BTreeSet::from_iter(lost));
+        let halves = std::iter::successors(Some(lost.len() / 2), |half| Some(half / 2));
+        halves
+            .take_while(|half| *half > 0)
+            .map(|half| Way::Names(lost[half]))
+            .collect()
+    }
+
     /// Returns the changes that a crash loses, by their files. Files without a name are left out.
     fn lost(&self, way: Way) -> impl Iterator<Item = (Id, Vec<&Waiting>)> {
         let each = self

@@ -5,7 +5,8 @@
 //! ```
 //! The `recorder` listens to the simulated disk. Its `trace` has each change, and also the moment at which that disk made the change
 //! durable. So the rules of durability exist only once. `disk` replays a trace, and says what a crash would leave at that point.
-//! `states` does so before every operation. A `tree` is such a directory in memory. The `resident` writes it on a node and starts the
+//! `states` does so before every operation, and `variants` around a state that has failed.
+//! A `tree` is such a directory in memory. The `resident` writes it on a node and starts the
 //! server there, in the same `surroundings` each time, and `link` talks to the resident.
 
 mod disk;
@@ -18,17 +19,20 @@ mod surroundings;
 mod tests;
 mod trace;
 mod tree;
+mod variants;
 
 pub(super) use self::recorder::{Recorder, Tap};
 pub use self::{
     link::{Filling, Life, Link, Server},
     states::{Recording, State, Ways},
     trace::{Trace, instant},
+    variants::Taken,
 };
 pub(crate) use self::{
     link::{receive, send},
     resident::main,
 };
+pub use super::taken::moments_taken;
 
 /// Serializes bytes at once, and not as a list of numbers.
 pub(super) mod bytes {

@@ -39,7 +39,7 @@ pub struct Ways {
 /// What some servers have done to their data directories.
 #[derive(Debug)]
 pub struct Recording {
-    traces: Vec<Trace>,
+    pub(super) traces: Vec<Trace>,
     /// The time before which no crash falls.
     from: u64,
     /// Whether all that was written before that time counts as durable.
@@ -48,9 +48,11 @@ pub struct Recording {
 }
 
 /// The data directories after a crash.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct State {
+    /// The operation before which the crash falls, as a search names its moment: `rename snap/#.tmp`.
+    pub moment: Option<Arc<str>>,
     /// The time of the crash.
     pub at: Instant,
     /// Whether the power fails. Otherwise, the servers are killed.
@@ -64,9 +66,9 @@ pub struct State {
     /// An earlier kill that leaves the same files.
     pub twin: Option<Box<State>>,
     /// For each directory, the number of records before the crash, and the way.
-    cuts: Vec<(usize, Way)>,
+    pub(super) cuts: Vec<(usize, Way)>,
     /// The directory whose operation would have been next.
-    next: Option<usize>,
+    pub(super) next: Option<usize>,
 }
 
 impl Ways {
@@ -176,12 +178,12 @@ impl Recording {
     }
 
     /// Returns the number of a trace's records before the first crash.
-    fn first_cut(&self, trace: &Trace) -> usize {
+    pub(super) fn first_cut(&self, trace: &Trace) -> usize {
         trace.records.partition_point(|(at, _)| *at < self.from)
     }
 
     /// Returns a directory after this number of records.
-    fn disk(&self, trace: &Trace, done: usize) -> Disk {
+    pub(super) fn disk(&self, trace: &Trace, done: usize) -> Disk {
         let (mut disk, first) = (Disk::new(&trace.base), self.first_cut(trace));
         trace.records[..first].iter().for_each(|it| disk.replay(it));
         if self.is_settled {
@@ -193,9 +195,10 @@ impl Recording {
         disk
     }
 
-    fn whole(&self, at: u64, done: impl Fn(&Trace) -> usize) -> State {
+    pub(super) fn whole(&self, at: u64, done: impl Fn(&Trace) -> usize) -> State {
         State {
             at: instant(at),
+            moment: None,
             loses_power: false,
             class: "".into(),
             oldest_lost: None,
@@ -277,6 +280,13 @@ impl Recording {
                 crashes.push((dir, each));
             }
         }
+        let moment = next
+            .and_then(|dir| {
+                all[dir]
+                    .disk
+                    .moment(&self.traces[dir].records[all[dir].done].1)
+            })
+            .map(Arc::from);
         let mut here = HashSet::new();
         for (dir, each) in crashes {
             let way = each[dir].0;
@@ -300,6 +310,7 @@ impl Recording {
                 .zip(&each)
                 .filter_map(|(it, (way, _))| it.disk.class(*way).1);
             let mut state = State {
+                moment: moment.clone(),
                 at: instant(at),
                 loses_power,
                 class: found.classes.get(&class).cloned().unwrap_or(class),
@@ -332,7 +343,7 @@ impl Recording {
         }
     }
 
-    fn disks<'a>(&'a self, state: &'a State) -> impl Iterator<Item = (Disk, Way)> + 'a {
+    pub(super) fn disks<'a>(&'a self, state: &'a State) -> impl Iterator<Item = (Disk, Way)> + 'a {
         let each = self.traces.iter().zip(&state.cuts);
         each.map(|(trace, (done, way))| (self.disk(trace, *done), *way))
     }

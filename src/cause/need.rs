@@ -1,0 +1,235 @@
+//! One condition of a bug: a kind of fault, with what it took or where it fell.
+
+use std::collections::BTreeSet;
+
+use nemesis::{
+    Kind, Line, Trouble,
+    story::{Step, Verb},
+};
+use reports::number::list;
+use serde::{Deserialize, Serialize};
+
+/// The values of [`Need::how`] that decisions rest on.
+pub(crate) const TORN: &str = "torn";
+const SLOW: &str = "slow";
+
+/// A condition. Its texts stand in users' baselines, and must stay as they are.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Need {
+    pub(crate) fault: Kind,
+    /// The chore, the operation that fails, or another variety of the fault.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) how: String,
+    /// The moments whose effect a power failure takes.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) takes: BTreeSet<String>,
+    /// The moment after which the danger begins.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) after: Option<String>,
+    /// The moments at which the fault does its harm. The last one ends the danger.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) at: Vec<String>,
+}
+
+/// Whether a fault was what a bug needs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Met {
+    No,
+    Perhaps,
+    Yes,
+}
+
+impl Need {
+    pub(crate) fn new(fault: Kind, how: &str) -> Self {
+        Self {
+            fault,
+            how: how.to_owned(),
+            takes: BTreeSet::new(),
+            after: None,
+            at: Vec::new(),
+        }
+    }
+
+    /// Reads a fault as `faults.jsonl` describes it.
+    pub(crate) fn of_record(fault: Kind, what: &str) -> Self {
+        let moment = what
+            .split_once('“')
+            .and_then(|it| it.1.rsplit_once('”'))
+            .map(|it| it.0);
+        let moment = moment.map(|it| {
+            it.trim_start_matches("first-")
+                .trim_end_matches(" while starting")
+        });
+        let how = match (fault, Trouble::recorded(what)) {
+            (Kind::Disk, Some(trouble)) if trouble.only_delays() => SLOW,
+            (Kind::Disk, Some(Trouble::EioRead)) => "read",
+            (Kind::Disk, Some(Trouble::EioSync)) => "sync",
+            (Kind::Disk, Some(Trouble::OneError)) => moment
+                .and_then(|it| it.split(' ').next())
+                .unwrap_or_default(),
+            (Kind::Disk, Some(_)) => "write",
+            (Kind::Maintenance, _) => what.split(' ').next().unwrap_or_default(),
+            (Kind::LoseUnsynced, _) if what.contains("a torn write") => TORN,
+            _ => "",
+        };
+        Self {
+            at: moment.into_iter().map(Into::into).collect(),
+            ..Self::new(fault, how)
+        }
+    }
+
+    /// Returns the fault of a line of a script.
+    pub(crate) fn of_line(line: &Line) -> Option<Self> {
+        let (kind, was) = (
+            line.inject.as_ref()?.kind(),
+            line.was.as_deref().unwrap_or_default(),
+        );
+        Some(Self::of_record(
+            kind,
+            was.trim_start_matches(kind.word()).trim_start(),
+        ))
+    }
+
+    /// Returns the fault of a step of a story.
+    pub(crate) fn of_step(step: &Step) -> Option<Self> {
+        let how = match &step.verb {
+            Verb::Release(_) | Verb::Drip | Verb::Trickle(_) => {
+                return Some(Self::new(Kind::Partition, "late"));
+            }
+            Verb::Strand => "strand",
+            Verb::Reset => "reset",
+            Verb::Elect => "elect",
+            Verb::Stall => SLOW,
+            Verb::Chore(name) => name,
+            _ => "",
+        };
+        Some(Self::new(step.verb.kind()?, how))
+    }
+
+    /// Returns the fault without what it took and where it fell.
+    pub(crate) fn bare(&self) -> Self {
+        Self::new(self.fault, if self.how == TORN { "" } else { &self.how })
+    }
+
+    pub(crate) fn is_disk_error(&self) -> bool {
+        self.fault == Kind::Disk && self.how != SLOW
+    }
+
+    pub(crate) fn is_crash(&self) -> bool {
+        matches!(
+            self.fault,
+            Kind::Kill | Kind::LoseUnsynced | Kind::CrashLoop | Kind::Power
+        )
+    }
+
+    /// Returns whether the server may have started anew afterwards.
+    pub(crate) fn may_restart(&self) -> bool {
+        self.is_crash()
+            || self.is_disk_error()
+            || matches!(
+                self.fault,
+                Kind::Terminate | Kind::RollingRestart | Kind::Upgrade
+            )
+    }
+
+    /// Returns whether the condition is so narrow that two flaws rarely share it.
+    pub(super) fn is_narrow(&self) -> bool {
+        !self.takes.is_empty() || !self.at.is_empty() || self.is_disk_error()
+    }
+
+    /// Returns whether the fault only brings about what also happens by itself.
+    pub(super) fn is_occasion(&self) -> bool {
+        self.how == SLOW && self.at.is_empty()
+            || matches!(self.fault, Kind::Maintenance)
+            || self.fault == Kind::Terminate && self.at.is_empty()
+    }
+
+    /// Returns whether two series of experiments have come to the same condition. Live ones find only one moment of several.
+    pub(super) fn is(&self, other: &Self) -> bool {
+        let is_within = |one: &Self, window: &Self| {
+            one.after.is_none() && one.at.last().is_some_and(|it| window.at.contains(it))
+        };
+        (self.fault, &self.how, &self.takes) == (other.fault, &other.how, &other.takes)
+            && (self.at.last() == other.at.last()
+                || is_within(self, other)
+                || is_within(other, self))
+    }
+
+    /// Says whether a fault has met this condition.
+    pub(crate) fn met_by(&self, had: &Self) -> Met {
+        let fell_there = had.at.iter().any(|it| self.at.contains(it));
+        let (is_possible, is_sure) = match self.fault {
+            Kind::Terminate if self.at.is_empty() => (had.may_restart(), true),
+            Kind::Kill if self.at.is_empty() => (had.may_restart(), had.is_crash()),
+            // A server may end at an error, and a power failure may take back the operation that had ended the danger.
+            Kind::Kill => (
+                had.may_restart(),
+                fell_there || self.at.last().is_some_and(|it| had.takes.contains(it)),
+            ),
+            _ => (
+                self.bare() == had.bare() && self.takes.is_subset(&had.takes),
+                (self.how != TORN || had.how == TORN) && (self.at.is_empty() || fell_there),
+            ),
+        };
+        match (is_possible, is_sure) {
+            (false, _) => Met::No,
+            (true, false) => Met::Perhaps,
+            (true, true) => Met::Yes,
+        }
+    }
+
+    /// Returns the condition as a part of a sentence.
+    pub(crate) fn words(&self) -> String {
+        let mut words = match (self.fault, self.how.as_str()) {
+            (Kind::Kill, _) => "a kill".to_owned(),
+            (Kind::Terminate, _) => "a restart".to_owned(),
+            (Kind::LoseUnsynced, _) => "a power loss".to_owned(),
+            (Kind::Pause, _) => "a pause".to_owned(),
+            (Kind::WrongClock, _) => "a wrong clock".to_owned(),
+            (Kind::Membership, _) => "a change of members".to_owned(),
+            (Kind::MoveLeader, _) => "a handover of the lead".to_owned(),
+            (Kind::Upgrade, _) => "an upgrade".to_owned(),
+            (Kind::Partition, "late") => "late messages".to_owned(),
+            (Kind::Partition, "strand") => "a silent connection".to_owned(),
+            (Kind::Partition, "reset") => "a reset connection".to_owned(),
+            (Kind::Partition, "elect") => "a new leader that is cut off".to_owned(),
+            (Kind::Partition, _) => "a partition".to_owned(),
+            (Kind::Disk, SLOW) => "a slow disk".to_owned(),
+            (other, "") => format!("the fault {other}"),
+            (Kind::Maintenance, chore) => format!("the chore {chore}"),
+            (_, operation) => format!("a failed {operation} of the disk"),
+        };
+        let taken = |moment: &String| match moment.strip_prefix("write ") {
+            Some(file) if self.how == TORN => format!("tears the last write to {file}"),
+            Some(file) => format!("takes the unsynced writes to {file}"),
+            None => format!("undoes “{moment}”"),
+        };
+        match self.takes.len() {
+            0 => {}
+            1 | 2 => {
+                words += &format!(
+                    " that {}",
+                    list(&Vec::from_iter(self.takes.iter().map(taken)))
+                )
+            }
+            many => words += &format!(" that takes {many} kinds of unsynced change"),
+        }
+        match (&self.after, self.at.last()) {
+            (Some(first), Some(last)) => format!("{words} between “{first}” and “{last}”"),
+            (None, Some(moment)) => format!("{words} at “{moment}”"),
+            (_, None) => words,
+        }
+    }
+}
+
+/// Returns each condition once, in the order in which they first come.
+pub(crate) fn distinct(all: impl IntoIterator<Item = Need>) -> Vec<Need> {
+    let mut distinct = Vec::new();
+    for need in all {
+        if !distinct.contains(&need) {
+            distinct.push(need);
+        }
+    }
+    distinct
+}

@@ -1,0 +1,121 @@
+//! Compares the causes of flaws that look alike.
+
+use super::{Likeness::*, *};
+
+const WAL: &str = "{ fault: lose-unsynced, takes: [write wal] }";
+const KILL: &str = "{ fault: kill }";
+const CUT: &str = "{ fault: partition }";
+const ERROR: &str = "{ fault: disk, how: write }";
+const EMPTIED: &str = "{ fault: kill, after: truncate wal, at: [sync wal, rename snap.tmp] }";
+const RENAMED: &str = "{ fault: kill, after: rename snap.tmp, at: [sync ., truncate wal] }";
+const UNDONE: &str = "{ fault: lose-unsynced, takes: [rename snap.tmp] }";
+
+fn cause(needs: &[&str], shows: &str, tested: bool) -> Cause {
+    serde_yaml::from_str(&format!(
+        "{{ needs: [{}], shows: {shows}, tested: {tested} }}",
+        needs.join(", ")
+    ))
+    .unwrap()
+}
+
+#[test]
+fn experiments_decide_and_not_symptoms() {
+    for (known, found, shows, likeness) in [
+        (&[WAL][..], &[WAL][..], "twice", Same),
+        (&[WAL], &[ERROR], "lost", Other),
+        (&[WAL], &[KILL, WAL], "lost", Other),
+        (&[KILL, WAL], &[WAL], "lost", Other),
+        (&[EMPTIED], &[RENAMED], "lost", Other),
+        (&[EMPTIED], &[UNDONE], "lost", Other),
+        (
+            &[EMPTIED],
+            &[
+                "{ fault: maintenance, how: save }",
+                "{ fault: kill, at: [sync wal] }",
+            ],
+            "stale",
+            Same,
+        ),
+        (&[EMPTIED], &[KILL], "lost", Perhaps),
+        (&[ERROR], &[ERROR, KILL], "lost", Same),
+        (&[CUT], &[CUT], "lost", Same),
+        (&[CUT], &[CUT], "stale", Perhaps),
+        (&[CUT], &[KILL], "lost", Other),
+        (&[], &[], "G2-item", Other),
+    ] {
+        assert_eq!(
+            cause(known, "lost", true).compare(&cause(found, shows, true), &[]),
+            likeness,
+            "{known:?} {found:?}"
+        );
+    }
+}
+
+#[test]
+fn a_finding_without_the_conditions_is_new_at_once() {
+    for (known, had, likeness) in [
+        (&[WAL][..], &[WAL][..], Same),
+        (&[WAL], &[ERROR, WAL], Among),
+        (&[WAL], &[ERROR, "{ fault: lose-unsynced }"], Other),
+        (&[KILL, WAL], &[WAL, WAL], Other),
+        (&[KILL, WAL], &[WAL, KILL], Other),
+        (&[EMPTIED], &[UNDONE], Same),
+        (&[EMPTIED], &[KILL], Perhaps),
+        (&[EMPTIED], &[CUT], Other),
+        (&[CUT], &[], Other),
+    ] {
+        let found = cause(had, "lost", false);
+        assert_eq!(
+            cause(known, "lost", true).compare(&found, &found.needs),
+            likeness,
+            "{known:?} {had:?}"
+        );
+    }
+}
+
+#[test]
+fn last_words_belong_to_the_cause_and_a_first_start_covers_no_later_crash() {
+    let crash = |need, says: &str, first_start| Cause {
+        says: says.into(),
+        first_start,
+        ..cause(&[need], "crash", true)
+    };
+    assert!(!crash(WAL, "bad sum", false).is(&crash(WAL, "no header", false)));
+    assert!(!crash(WAL, "bad sum", false).is(&crash(UNDONE, "bad sum", false)));
+    assert!(crash(WAL, "bad sum", true).is(&crash(UNDONE, "bad sum", true)));
+    assert!(!crash(WAL, "bad sum", true).is(&crash(WAL, "bad sum", false)));
+}
+
+#[test]
+fn a_sentence_has_the_harm_and_claims_only_a_tested_cause() {
+    let sentence = |tested| {
+        let diagnosis = Diagnosis {
+            cause: cause(&[KILL, WAL], "lost", tested),
+            ..Diagnosis::default()
+        };
+        let harm = Harm::of(
+            "G-nonadjacent",
+            "read taken back on key 1 (long fork)",
+            false,
+        );
+        Sighting {
+            harm,
+            diagnosis,
+            ..Sighting::default()
+        }
+        .sentence()
+    };
+    assert_eq!(
+        sentence(true),
+        "Data that was read is taken back after a kill, then a power loss that takes the unsynced writes to wal."
+    );
+    assert!(sentence(false).ends_with("a kill and a power loss (not yet shown to be the cause)."));
+}
+
+#[test]
+fn the_codes_of_harms_are_in_the_catalogue() {
+    let rows = checkers::catalogue::rows();
+    for code in harm::CODES.iter().flat_map(|it| it.1) {
+        assert!(rows.iter().any(|row| row.code == *code), "{code}");
+    }
+}

@@ -1,0 +1,263 @@
+//! Reads from the folder of a run what is known about the causes of its findings: the faults around each, or the result of experiments.
+
+use std::path::Path;
+
+#[cfg(feature = "agent")]
+use agent::crashes::moments_taken;
+use history::{
+    Nanos,
+    fault::{FaultId, FaultSpan},
+};
+use nemesis::{
+    Kind,
+    story::{Told, Verb},
+};
+use reports::{FindingEntry, Gist, Report, VerdictFile, escape::inert};
+use subject::{
+    health::{Entry, HEALTH},
+    record::{FAULTS, fault_events, lines},
+};
+
+use super::{
+    explained,
+    remains::CRASH,
+    signature::{self, Mark},
+};
+use crate::cause::{Cause, Diagnosis, Harm, Met, Need, Sighting, distinct};
+
+/// The name of the file with a [`Diagnosis`].
+pub(crate) const FILE: &str = "cause.json";
+/// The number of faults before a finding that are suspected if its calls point to none.
+const LAST: usize = 3;
+
+/// Without the agent, no power fails.
+#[cfg(not(feature = "agent"))]
+fn moments_taken(_: &str) -> Vec<String> {
+    Vec::new()
+}
+
+/// Returns what experiments have shown about a run.
+pub(crate) fn diagnosis(dir: &Path) -> Option<Diagnosis> {
+    serde_json::from_slice(&std::fs::read(dir.join(FILE)).ok()?).ok()
+}
+
+/// Returns the gist of a run: that of the worst finding whose cause is known, or else of the worst.
+pub(crate) fn gist(dir: &Path, report: &Report) -> Option<Gist> {
+    report.findings.first().filter(|_| !report.meta.imported)?;
+    let (scene, explained) = (
+        Scene::read(dir, report.meta.nodes.len()),
+        explained::findings(dir),
+    );
+    let all = VerdictFile::new(report, 0).findings;
+    let seen = all.iter().map(|found| (found, scene.sighting(found)));
+    let (found, seen) = seen.min_by_key(|(found, it)| {
+        (
+            explained.contains_key(&found.number),
+            !it.cause().tested,
+            it.harm,
+        )
+    })?;
+    let mut gist = Gist::default();
+    (gist.finding, gist.sentence, gist.experiments) =
+        (found.number, seen.sentence(), seen.diagnosis.lines());
+    gist.faults = scene.to_draw(found, seen.cause());
+    gist.leaders = scene
+        .story
+        .iter()
+        .filter_map(|it| Some((it.at, it.leader.clone()?)))
+        .collect();
+    Some(gist)
+}
+
+/// Returns the report of a run with its sentence.
+pub(crate) fn told(dir: &Path, report: Report) -> Report {
+    match gist(dir, &report) {
+        Some(gist) => report.with_gist(&gist),
+        None => report,
+    }
+}
+
+/// What has happened to the nodes of a run.
+pub(crate) struct Scene<'a> {
+    dir: &'a Path,
+    is_alone: bool,
+    faults: Vec<(FaultSpan, Need)>,
+    story: Vec<Told>,
+    pub(crate) entries: Vec<Entry>,
+    diagnosis: Option<Diagnosis>,
+}
+
+impl<'a> Scene<'a> {
+    /// Reads a run on so many nodes. It was judged from the same files, so their errors have been reported.
+    pub(crate) fn read(dir: &'a Path, nodes: usize) -> Self {
+        let events = fault_events(&dir.join(FAULTS)).unwrap_or_default();
+        let with_need = |span: FaultSpan| {
+            let kind = *Kind::ALL.iter().find(|it| it.word() == span.kind)?;
+            let mut need = Need::of_record(kind, &span.what);
+            if kind == Kind::LoseUnsynced {
+                let told = events
+                    .iter()
+                    .filter(|it| it.fault == span.id)
+                    .flat_map(|it| it.told());
+                need.takes = told.flat_map(|(_, line)| moments_taken(line)).collect();
+            }
+            Some((span, need))
+        };
+        // The kill that follows each crash state is a part of its trial.
+        let crash: Option<serde_json::Value> = std::fs::read(dir.join(CRASH))
+            .ok()
+            .and_then(|it| serde_json::from_slice(&it).ok());
+        let until = Nanos(crash.and_then(|it| it["at"].as_u64()).unwrap_or(u64::MAX));
+        let mut faults = Vec::from_iter(
+            FaultSpan::collect(&events)
+                .into_iter()
+                .filter(|it| it.overlaps(Nanos(0), until))
+                .filter_map(with_need),
+        );
+        faults.sort_by_key(|it| it.0.began);
+        Self {
+            dir,
+            is_alone: nodes == 1,
+            faults,
+            story: lines(&dir.join(Told::FILE)).unwrap_or_default(),
+            entries: lines(&dir.join(HEALTH)).unwrap_or_default(),
+            diagnosis: diagnosis(dir),
+        }
+    }
+
+    fn before(&self, found: &FindingEntry) -> &[(FaultSpan, Need)] {
+        &self.faults[..self.faults.partition_point(|it| it.0.began <= found.until)]
+    }
+
+    /// Returns the steps of the episode in which a finding came.
+    fn episode(&self, found: &FindingEntry) -> Option<&[Told]> {
+        let told = &self.story[..self.story.partition_point(|it| it.at <= found.until)];
+        let last = told
+            .iter()
+            .rposition(|it| Need::of_step(&it.step).is_some())?;
+        Some(
+            &told[told[..last]
+                .iter()
+                .rposition(|it| matches!(it.step.verb, Verb::Episode(_)))?..],
+        )
+    }
+
+    /// Returns the faults of a finding's episode, or those amid its calls, or else the last ones before it.
+    fn near(&self, found: &FindingEntry) -> Vec<&(FaultSpan, Need)> {
+        let (all, episode) = (self.before(found), self.episode(found));
+        let from = episode.map_or(found.from, |it| it[0].at);
+        let amid = Vec::from_iter(all.iter().filter(|it| it.0.overlaps(from, found.until)));
+        match amid.is_empty() || found.witness.is_empty() && episode.is_none() {
+            true => all[all.len().saturating_sub(LAST)..].iter().collect(),
+            false => amid,
+        }
+    }
+
+    /// Returns the time of the first fault near a finding, if they are few.
+    pub(crate) fn first_suspect(&self, found: &FindingEntry) -> Option<Nanos> {
+        let near = self.near(found);
+        near.first()
+            .filter(|_| near.len() <= 2 * LAST && !found.witness.is_empty())
+            .map(|it| it.0.began)
+    }
+
+    /// Returns the conditions of the steps of episodes, whose links the record of faults does not tell apart.
+    fn of_steps(&self, steps: &[Told]) -> Vec<Need> {
+        let of_step = |told: &Told| {
+            let fault = self
+                .faults
+                .iter()
+                .find(|it| Some(it.0.id) == told.fault && it.1.fault == Kind::LoseUnsynced);
+            fault
+                .map(|it| it.1.clone())
+                .or_else(|| Need::of_step(&told.step))
+        };
+        steps.iter().filter_map(of_step).collect()
+    }
+
+    pub(crate) fn sighting(&self, found: &FindingEntry) -> Sighting {
+        let (all, near) = (self.before(found), self.near(found));
+        let has_restarted = near
+            .iter()
+            .any(|it| it.1.may_restart() && it.0.overlaps(found.from, found.until));
+        let harm = Harm::of(&found.code, &found.title, self.is_alone && has_restarted);
+        let signature = signature::of_finding(self.dir, found, &self.entries).unwrap_or_default();
+        let says = Mark::new(&found.code, &signature, None).says();
+        let (had, near) = match self.episode(found) {
+            Some(steps) => (
+                self.of_steps(&self.story[..self.story.partition_point(|it| it.at <= found.until)]),
+                self.of_steps(steps),
+            ),
+            None => (
+                all.iter().map(|it| it.1.clone()).collect(),
+                near.iter().map(|it| it.1.clone()).collect(),
+            ),
+        };
+        // The trial of a crash state adds the last warning of a server to its signature.
+        let is_about_it = |it: &Diagnosis| {
+            it.cause.says.starts_with(&says) && it.cause.says.is_empty() == says.is_empty()
+        };
+        let diagnosis = self
+            .diagnosis
+            .clone()
+            .filter(is_about_it)
+            .unwrap_or_else(|| Diagnosis {
+                cause: Cause {
+                    needs: distinct(near),
+                    says,
+                    shows: harm.shows(&found.code),
+                    ..Cause::default()
+                },
+                ..Diagnosis::default()
+            });
+        let detail = match signature::basis(&found.code, &found.title, found.until, &self.entries) {
+            Some(Entry::Exit(it)) => it
+                .said
+                .cause()
+                .map(|line| format!("“{}”", inert(&reports::bug::message(line), 80))),
+            _ => (harm.is_vague() || harm == Harm::NoProgress).then(|| found.title.clone()),
+        };
+        Sighting {
+            harm,
+            detail,
+            diagnosis,
+            had,
+        }
+    }
+
+    /// Returns the faults for the picture of a finding, each with its words.
+    fn to_draw(&self, found: &FindingEntry, cause: &Cause) -> Vec<(FaultId, String)> {
+        let drawn = |span: &FaultSpan, need: &Need| {
+            (
+                span.id,
+                if need.fault == Kind::Partition {
+                    span.what.clone()
+                } else {
+                    need.words()
+                },
+            )
+        };
+        let (mut rest, near) = (self.before(found), self.near(found));
+        if !cause.tested || self.episode(found).is_some() {
+            return near.iter().map(|(span, need)| drawn(span, need)).collect();
+        }
+        let mut all = Vec::new();
+        for need in cause.needs.iter().rev() {
+            let fit = |at: &usize| {
+                (
+                    need.bare().met_by(&rest[*at].1),
+                    rest[*at].1.fault == need.fault,
+                    need.met_by(&rest[*at].1),
+                )
+            };
+            if let Some(at) = (0..rest.len())
+                .filter(|at| fit(at).0 > Met::No)
+                .max_by_key(fit)
+            {
+                all.insert(0, drawn(&rest[at].0, need));
+                rest = &rest[..at];
+            }
+        }
+        all
+    }
+}
