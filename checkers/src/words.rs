@@ -81,7 +81,7 @@ pub(crate) fn answered<O: history::Operation>(span: &Span<O>) -> Option<Index> {
 }
 
 /// Returns whether a text speaks of a key.
-pub(crate) fn names_key(text: &str, key: &Key) -> bool {
+pub(crate) fn names_key(text: &str, key: &history::Key) -> bool {
     text.split(&format!("key {key}"))
         .skip(1)
         .any(|rest| !rest.starts_with(char::is_alphanumeric))

@@ -150,7 +150,7 @@ impl Gist {
                 row.start,
                 vec![row.node.clone()],
                 "asked",
-                abridged(&row.text),
+                abridged(&row.text, &view.finding.explanation),
                 note,
             ));
         }
@@ -191,13 +191,22 @@ fn ends<T>(all: &[T]) -> impl Iterator<Item = &T> {
         .chain(all.iter().skip(all.len().saturating_sub(MOST) + 1))
 }
 
-/// Leaves out the middle of a long call, because lists differ at their ends.
-fn abridged(text: &str) -> String {
+/// Leaves out the steps of a call that the explanation leaves out, and then its middle, because lists differ at their ends.
+fn abridged(call: &str, explanation: &str) -> String {
+    let steps = Vec::from_iter(
+        call.split(", ")
+            .filter(|step| explanation.contains(&format!(" {step},"))),
+    );
+    let text = if steps.is_empty() {
+        call.to_owned()
+    } else {
+        steps.join(", ")
+    };
     match Vec::from_iter(text.chars()) {
         all if all.len() > 64 => {
             String::from_iter([&all[..30], &[' ', '…', ' '], &all[all.len() - 28..]].concat())
         }
-        _ => text.to_owned(),
+        _ => text,
     }
 }
 

@@ -610,7 +610,10 @@ impl<'a> Drive<'a> {
             "{} of {} · bugs: {} · {}",
             clock(hunt.seconds),
             clock(self.terms.budget.as_secs_f64()),
-            hunt.count(Standing::New),
+            hunt.listed()
+                .iter()
+                .filter(|it| it.standing == Standing::New)
+                .count(),
             hunt.work(&record::map(&state.tally.memory)),
         )];
         let stopping = self.signals.exit().map(|_| "stopping: ");

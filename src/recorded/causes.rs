@@ -55,6 +55,7 @@ pub(crate) fn gist(dir: &Path, report: &Report) -> Option<Gist> {
             explained.contains_key(&found.number),
             !it.cause().tested,
             it.harm,
+            found.witness.len(),
         )
     })?;
     let mut gist = Gist::default();
@@ -146,7 +147,17 @@ impl<'a> Scene<'a> {
     fn near(&self, found: &FindingEntry) -> Vec<&(FaultSpan, Need)> {
         let (all, episode) = (self.before(found), self.episode(found));
         let from = episode.map_or(found.from, |it| it[0].at);
-        let amid = Vec::from_iter(all.iter().filter(|it| it.0.overlaps(from, found.until)));
+        // What an error of the disk has damaged stays hidden until the next crash.
+        let crashed = all
+            .iter()
+            .rfind(|it| it.1.is_crash() && !it.0.overlaps(from, found.until))
+            .map_or(Nanos(0), |it| it.0.began);
+        let amid = Vec::from_iter(all.iter().filter(|it| {
+            it.0.overlaps(
+                if it.1.is_disk_error() { crashed } else { from },
+                found.until,
+            )
+        }));
         match amid.is_empty() || found.witness.is_empty() && episode.is_none() {
             true => all[all.len().saturating_sub(LAST)..].iter().collect(),
             false => amid,

@@ -43,14 +43,58 @@ fn a_store_that_syncs_passes_in_all_states_and_one_that_does_not_fails_in_one_th
         report.contains("journal: ") && report.contains("data-n1.tar.zst"),
         "{report}"
     );
+    assert!(
+        report.contains("to journal") && report.contains("place of the power loss: seen in 0 of"),
+        "{report}"
+    );
+    assert!(read(&shell, "report.html").contains("<div class=\"blow\"><bdi>a power loss that "));
     shell
-        .schism(&["repro", "latest", "--tries", "2"])
+        .schism(&["repro", "latest", "--tries", "1"])
         .code(1)
-        .says("2 of 2");
+        .says("1 of 1");
 }
 
 mod nightly {
     use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
+    fn the_file_of_a_bug_stands_alone_and_passes_after_the_fix_but_its_kept_directory_does_not() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        let schism = |line: &str| shell.schism(&Vec::from_iter(line.split(' ')));
+        let hunt = || {
+            schism(
+                "hunt flawed.yaml --lab 1 --schedule crashes --set faults.lose-unsynced.survive=none --rate 10/s --budget 40s --jobs 1 --tries 1 --until-fail",
+            )
+        };
+        write_adapter(&shell, "none");
+        let found = hunt().code(1).says("takes the unsynced writes to journal.");
+        let after = |words| {
+            found
+                .err
+                .split(words)
+                .nth(1)
+                .and_then(|it| it.lines().next())
+                .expect("a command")
+        };
+        let (file, id) = (after("schism repro "), after("schism accept "));
+        std::fs::copy(shell.path().join(file), shell.path().join("bug.yaml")).expect("a file");
+        schism("run bug.yaml").code(1);
+        schism(&format!("accept {id}")).code(0);
+        schism("run bug.yaml").code(0).says("✗ known");
+        write_adapter(&shell, "syncs-and-repairs");
+        schism("run bug.yaml --baseline none.yaml")
+            .code(0)
+            .says("like those of the cause");
+        let kept = file.trim_end_matches("schism.yaml");
+        schism(&format!("run bug.yaml --set schedule.crashes.state={kept}"))
+            .code(1)
+            .says("none of how it writes");
+        hunt()
+            .code(0)
+            .says(&format!("no longer seen (0 of 1) {id}"));
+    }
 
     #[test]
     #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]

@@ -40,7 +40,7 @@ use super::{
     queue::Class,
 };
 use crate::{
-    cause::Diagnosis,
+    cause::{Diagnosis, Harm},
     execute::{
         drive,
         heal::{Recovered, Recovering},
@@ -357,11 +357,12 @@ impl Log {
                 .iter()
                 .any(|it| report.shows_caveat(number, it))
         };
-        let Some(found) = verdict
-            .findings
-            .iter()
-            .min_by_key(|it| is_documented(it.number))
-        else {
+        let Some(found) = verdict.findings.iter().min_by_key(|it| {
+            (
+                is_documented(it.number),
+                Harm::of(&it.code, &it.title, false),
+            )
+        }) else {
             let is_excused = verdict.warnings.iter().any(|it| it.code == EXCUSED);
             let again = verdict.warnings.iter().find(|it| it.code == STARTED_AGAIN);
             // Nobody can read from a node that may be down, or from a cluster that is not formed.
