@@ -252,7 +252,7 @@ impl Diagnosis {
             .map(|it| format!("{}: seen in {} of {}", it.what, it.hits, it.tries));
         each.chain(
             (!self.needless.is_empty())
-                .then(|| format!("does not need {}", self.needless.join(", nor "))),
+                .then(|| format!("does not need {}", self.needless.join(", "))),
         )
         .collect()
     }

@@ -200,7 +200,7 @@ impl Need {
             (Kind::Maintenance, chore) => format!("the chore {chore}"),
             (_, operation) => format!("a failed {operation} of the disk"),
         };
-        let taken = |moment: &String| match moment.strip_prefix("write ") {
+        let taken = |moment: &String| match moment.strip_prefix("write ").map(brief) {
             Some(file) if self.how == TORN => format!("tears the last write to {file}"),
             Some(file) => format!("takes the unsynced writes to {file}"),
             None => format!("undoes “{moment}”"),
@@ -221,6 +221,14 @@ impl Need {
             (_, None) => words,
         }
     }
+}
+
+/// Leaves out the folders of a file whose name says enough.
+fn brief(path: &str) -> &str {
+    path.rsplit('/')
+        .next()
+        .filter(|name| name.len() > 12)
+        .unwrap_or(path)
 }
 
 /// Returns each condition once, in the order in which they first come.

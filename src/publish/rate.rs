@@ -26,7 +26,7 @@ impl Rate {
 
     /// Returns how often a file must run to show a bug with this rate.
     pub(crate) fn repeats(self) -> u32 {
-        if self.hits == 0 || self.hits == self.tries {
+        if self.hits == 0 || self.hits == self.tries.max(3) {
             1
         } else {
             self.enough(0.05).min(10)

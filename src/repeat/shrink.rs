@@ -80,6 +80,8 @@ pub(crate) struct Search<'a> {
     pub(crate) best: Option<Best>,
     /// The experiments so far.
     diagnosis: Diagnosis,
+    /// Whether the violation has come with its faults moved to the beginning, so that the rests between them can go too.
+    is_hasty: bool,
 }
 
 /// The smallest run so far that shows the violation.
@@ -130,6 +132,7 @@ impl<'a> Search<'a> {
             made: 0,
             best: None,
             diagnosis: Diagnosis::default(),
+            is_hasty: false,
         }
     }
 
@@ -180,6 +183,7 @@ impl<'a> Search<'a> {
         let lines = whole.script()?;
         let last = last_episode(&lines, episode, whole.seen);
         if last != lines && self.with(whole, &last, Until::Sampled)? {
+            self.is_hasty = true;
             return self.reduce(whole, last, options);
         }
         if self.with(whole, &lines, Until::Sampled)?
@@ -259,11 +263,23 @@ impl<'a> Search<'a> {
 
     fn drop_faults(&mut self, whole: &Replay, lines: Vec<Line>) -> Result<(), Stop> {
         let then = lines_then(&lines, whole.seen);
-        let lines = match then.len() < lines.len() && self.with(whole, &then, Until::Decided)? {
+        // Faults that were moved no longer have the times of the violation.
+        let lines = match !self.is_hasty
+            && then.len() < lines.len()
+            && self.with(whole, &then, Until::Decided)?
+        {
             true => then,
             false => lines,
         };
+        // Of a bug that comes each time, most faults can go after a single try each.
+        let (tries, mut lines) = (self.tries, lines);
+        if (tries, self.needed) == (2, 1) && lines.len() > 2 {
+            self.tries = 1;
+            let (fewer, stop) = smallest(lines, |part| self.with(whole, part, Until::Decided));
+            lines = stop.map_or(Ok(fewer), Err)?;
+        }
         let (lines, stop) = smallest(lines, |part| self.with(whole, part, Until::Decided));
+        self.tries = tries;
         if let Some(stop) = stop {
             return Err(stop);
         }
@@ -290,8 +306,15 @@ impl<'a> Search<'a> {
 
     /// Tries a run that injects only these faults.
     fn with(&mut self, whole: &Replay, lines: &[Line], until: Until) -> Result<bool, Stop> {
-        let mut part = whole.clone();
-        part.set_script(lines.to_vec())?;
+        let (mut part, lines) = (
+            whole.clone(),
+            &if self.is_hasty {
+                without_rests(lines)
+            } else {
+                lines.to_vec()
+            },
+        );
+        part.set_script(lines.clone())?;
         let time = part.config()?.run.time;
         if let Some(enough) = enough(lines).filter(|enough| *enough < time) {
             part.set_time(enough)?;
@@ -549,6 +572,21 @@ fn last_episode(lines: &[Line], from: Option<Nanos>, seen: Option<(Nanos, Nanos)
         line.at = line.at.map(|at| Time(at.0 - earlier.unwrap_or_default()));
     }
     last
+}
+
+/// Moves faults closer together, so that at most [`MARGIN`] passes without one.
+fn without_rests(lines: &[Line]) -> Vec<Line> {
+    let (mut end, mut saved) = (Duration::ZERO, Duration::ZERO);
+    let closer = |line: &Line| {
+        let at = line.at.unwrap_or_default().0;
+        saved += at.saturating_sub(end.saturating_add(MARGIN));
+        end = end.max(line.lasting.map_or(Duration::MAX, |it| at + it.max));
+        Line {
+            at: line.at.map(|_| Time(at.saturating_sub(saved))),
+            ..line.clone()
+        }
+    };
+    lines.iter().map(closer).collect()
 }
 
 /// Returns the faults that were active when the violation happened.

@@ -65,7 +65,7 @@ mod nightly {
         let schism = |line: &str| shell.schism(&Vec::from_iter(line.split(' ')));
         let hunt = || {
             schism(
-                "hunt flawed.yaml --lab 1 --schedule crashes --set faults.lose-unsynced.survive=none --rate 10/s --budget 40s --jobs 1 --tries 1 --until-fail",
+                "hunt flawed.yaml --lab 1 --schedule crashes --set faults.lose-unsynced.survive=none --rate 10/s --budget 40s --jobs 1 --tries 3 --until-fail",
             )
         };
         write_adapter(&shell, "none");

@@ -48,6 +48,33 @@ mod nightly {
     use super::*;
 
     #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse and etcd"]
+    fn a_node_with_a_slow_disk_gets_a_chore_and_a_paused_one_gets_none() {
+        let _alone = root::alone(&["etcd"]);
+        let shell = Shell::new();
+        for (fault, is_done) in [
+            ("{ disk: { how: slow, delay: 5ms } }", true),
+            ("pause", false),
+        ] {
+            let script = format!(
+                "[{{ at: 1s, inject: {fault}, for: 5s }}, {{ at: 3s, inject: {{ maintenance: {{ chore: compact }} }}, for: 1s }}]"
+            );
+            shell.write(
+                "both.yaml",
+                &format!("target: etcd\ncluster: {{ lab: 1 }}\nschedule: {{ script: {script} }}"),
+            );
+            shell.schism(&["run", "both.yaml", "--time", "8s", "--rate", "50/s"]);
+            let steps = lines(&shell, "faults.jsonl");
+            let mut meanwhile = steps.iter().take_while(|it| it["step"] != "heal");
+            assert_eq!(
+                meanwhile.any(|it| it["kind"] == "maintenance" && it["step"] == "inject"),
+                is_done,
+                "{steps:?}"
+            );
+        }
+    }
+
+    #[test]
     #[ignore = "needs root, sshd, nft and python3"]
     fn a_lack_of_progress_fails_only_if_it_is_demanded() {
         let _alone = root::alone(&["/usr/bin/python3"]);

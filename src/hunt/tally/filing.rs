@@ -43,6 +43,14 @@ pub(super) struct Notes {
     pub(super) kinds: BTreeSet<String>,
 }
 
+fn rank(seen: &Sighting) -> u8 {
+    if seen.cause().first_start {
+        u8::MAX
+    } else {
+        seen.harm as u8
+    }
+}
+
 impl Tally {
     fn accepts(&self, id: &Fingerprint) -> bool {
         self.baseline.standing(id, self.today, None).is_known()
@@ -277,6 +285,9 @@ impl Tally {
                 bug.moments.push(moment.clone());
             }
         }
+        // The worst harm of a cause stands for it.
+        let is_worse = symptom.seen.cause().tested
+            && rank(&symptom.seen) < self.record.hunt.accounts[bug.id.as_str()].rank;
         let is_news = bug.seen == 1 || !notes.kinds.is_subset(&kinds);
         notes.kinds.retain(|kind| kinds.contains(kind));
         let chances = if self.record.causes.get(&bug.id).is_some_and(|it| it.tested) {
@@ -287,7 +298,7 @@ impl Tally {
         Filed {
             bug: bug.id.clone(),
             is_news,
-            examine: is_open && bug.hits == 0 && bug.seen <= chances,
+            examine: is_open && bug.hits == 0 && (bug.seen <= chances || is_worse),
         }
     }
 
@@ -295,11 +306,7 @@ impl Tally {
     pub(in crate::hunt) fn describe(&mut self, id: &Fingerprint, seen: &Sighting) {
         let account = self.record.hunt.accounts.entry(id.to_string()).or_default();
         (account.sentence, account.experiments) = (seen.sentence(), seen.diagnosis.lines());
-        account.rank = if seen.cause().first_start {
-            u8::MAX
-        } else {
-            seen.harm as u8
-        };
+        account.rank = rank(seen);
         self.record
             .causes
             .entry(id.clone())
