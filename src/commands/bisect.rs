@@ -27,7 +27,7 @@ pub(super) fn bisect(
     let signals = Signals::watch()?;
     let all = releases(range, replay, &signals)?;
     terminal.say(&format!(
-        "{}: looking for {} in {}\n",
+        "{}: looking for {} in {}; fetching a release may take minutes\n",
         replay.name,
         replay.wanted.text(),
         all.join(", ")

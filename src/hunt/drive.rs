@@ -262,7 +262,10 @@ impl<'a> Drive<'a> {
     fn await_room(&self) {
         loop {
             let (now, mut state) = (self.began.elapsed(), self.state());
-            if self.terms.jobs.is_some() || state.room.admits(now) {
+            // The search does not wait for the tries of earlier bugs.
+            let is_first = state.room.jobs as usize == state.retrying
+                && state.retried >= state.tally.earlier.len();
+            if self.terms.jobs.is_some() || is_first || state.room.admits(now) {
                 (state.room.jobs, state.room.admitted) = (state.room.jobs + 1, now);
                 return;
             }

@@ -396,8 +396,11 @@ impl Inquiry<'_> {
         {
             tried.push(state.clone());
             let task = of(state);
+            let is_whole = task.need().how != self.task.need().how;
             if self.fails(&task, |fails| {
-                if fails {
+                if is_whole {
+                    "with the whole write lost"
+                } else if fails {
                     "with other losses given back"
                 } else {
                     "with these losses given back"

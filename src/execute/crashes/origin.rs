@@ -55,8 +55,8 @@ impl Origin {
         }
     }
 
-    /// Returns the times at which calls succeeded, in their order.
-    fn answers(&self) -> Vec<Nanos> {
+    /// Returns the times of the events of these types, in their order.
+    fn events(&self, types: &[&str]) -> Vec<Nanos> {
         #[derive(Deserialize)]
         struct Line {
             time: Nanos,
@@ -65,7 +65,7 @@ impl Origin {
         let lines = serde_json::Deserializer::from_slice(&self.journal).into_iter::<Line>();
         lines
             .map_while(Result::ok)
-            .filter(|it| it.r#type == "ok")
+            .filter(|it| types.contains(&it.r#type.as_str()))
             .map(|it| it.time)
             .collect()
     }
@@ -75,7 +75,8 @@ impl Origin {
         ways.again = self.after.is_none();
         // An installer makes thousands of operations, whose states would take minutes to count.
         ways.since = (self.early.is_none()).then(|| self.zero + Duration::from_nanos(self.ready.0));
-        let answers = self.answers();
+        let [answers, begun, ended] =
+            [&["ok"][..], &["invoke"], &["ok", "fail", "info"]].map(|it| self.events(it));
         let task = |mut state: State| {
             let stage = self.stage(&state)?;
             let answered = |until| answers.partition_point(|at| *at <= self.time(until));
@@ -92,12 +93,31 @@ impl Origin {
                 .oldest_lost
                 .is_some_and(|lost| Some(self.time(lost).0) <= crashed);
             state.twin.take_if(|twin| self.stage(twin) != Some(stage));
+            // A server that writes while no call is open may have answered too soon. One that swaps files has its data in two places.
+            let [begun, ended] =
+                [&begun, &ended].map(|all| all.partition_point(|at| *at <= self.time(state.at)));
+            let kill = state.twin.as_deref().unwrap_or(&state);
+            let delicate = kill
+                .moment
+                .as_deref()
+                .filter(|moment| match moment.split(' ').next() {
+                    _ if kill.loses_power || stage != Stage::Working || self.after.is_some() => {
+                        false
+                    }
+                    Some("write") => begun == ended && state.twin.is_none(),
+                    op => matches!(op, Some("rename" | "remove" | "truncate")),
+                });
             let class = Class {
-                name: format!("{} {stage:?} {is_promised} {is_inherited}", state.class),
+                name: format!(
+                    "{} {stage:?} {is_promised} {is_inherited} {delicate:?}",
+                    state.class
+                ),
                 is_second: self.after.is_some(),
                 is_early: stage != Stage::Working,
                 is_sought: false,
                 rank: match (is_promised, state.loses_power, self.after.is_some()) {
+                    _ if stage != Stage::Working => 5,
+                    _ if delicate.is_some() => 0,
                     (true, ..) if is_inherited => 0,
                     (_, false, false) => 1,
                     (true, ..) => 2,

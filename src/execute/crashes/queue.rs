@@ -11,7 +11,7 @@ pub(super) const FAILED: u32 = 3;
 pub(super) const LATE: u32 = 1_000_000;
 
 /// The least number of rounds for a class that is sought.
-const SOUGHT: u32 = 16;
+const SOUGHT: u32 = 32;
 
 /// States that are probably alike.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]

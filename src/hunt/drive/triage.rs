@@ -27,7 +27,7 @@ use crate::{
 const EXAMINING: u32 = 10;
 /// The least time for the second, unless that is more than twice the budget.
 const LEAST: Duration = Duration::from_secs(90);
-/// No earlier bug is begun after one part in so many of the budget.
+/// No try of an earlier bug is begun after one part in so many of the budget.
 const RETRYING: u32 = 3;
 
 impl Drive<'_> {
@@ -130,7 +130,7 @@ impl Drive<'_> {
                     false => tasks.extend(self.count(&plan, began, &run, true)?),
                 }
             }
-            if !hits.is_empty() {
+            if !hits.is_empty() || self.began.elapsed() > self.terms.budget / RETRYING {
                 break;
             }
         }
