@@ -84,6 +84,8 @@ pub(crate) struct Symptom {
     pub(crate) first_suspect: Option<Nanos>,
     /// The bug to which experiments have shown it to belong.
     pub(crate) bug: Option<(Fingerprint, Cause)>,
+    /// The bug without whose conditions it has come again.
+    pub(crate) unlike: Option<Fingerprint>,
     /// Whether it is a standstill that ended with its faults.
     pub(crate) is_cured: bool,
 }
@@ -256,6 +258,7 @@ pub(super) fn symptoms(
             seen,
             first_suspect: scene.first_suspect(&found),
             bug: None,
+            unlike: None,
             is_cured: matches!(basis, Some(Entry::Standstill(_)))
                 && Health::read(dir.path())?.stalled.is_cured,
             id: Fingerprint::new(&meta.target, mark.oracle(), &signature, documented),

@@ -28,7 +28,9 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
     let text = |value: &Value| value.as_str().expect("text").to_owned();
     page.is_whole("FAIL").says(&[
         "linearizable means",
-        &text(&verdict["story"]),
+        text(&verdict["story"]).split(", while").next().expect("a story"),
+"stale read on key 5, amid",
+"Acknowledged data is lost after a wrong clock, a partition and a kill (not yet shown to be the cause).",
         "What happened",
         "Could the test be wrong?",
         &format!("schism repro {} --tries 20", text(run)),

@@ -176,11 +176,17 @@ impl Teller<'_> {
     pub(super) fn finding(&self, anomaly: Anomaly, txns: &[u32], what: String) -> Finding {
         let entry = anomaly.entry();
         let spans = || txns.iter().map(|txn| self.table.span(*txn));
+        // These rest on keys that their words do not name.
+        let is_implicit = matches!(
+            anomaly,
+            Anomaly::NonMonotonicView | Anomaly::FracturedRead | Anomaly::NoOrder(..)
+        );
+        let reasons = if is_implicit { "" } else { what.as_str() };
         let who: Vec<String> = txns
             .iter()
             .enumerate()
             .take(NAMED)
-            .map(|(i, txn)| self.who(i, *txn, &what))
+            .map(|(i, txn)| self.who(i, *txn, reasons))
             .collect();
         let mut witness: Vec<Index> = spans().map(|span| span.invoked).collect();
         witness.sort_unstable();
@@ -206,7 +212,7 @@ impl Teller<'_> {
     }
 
     /// Describes a transaction: `T1 is append 3 1, read 4 → [1], by process 2 on n1, from 0:00.010 to 0:00.012.`
-    /// Steps on keys that the `reasons` do not name are left out.
+    /// Steps on keys that the `reasons` do not name are left out, unless none would stay.
     fn who(&self, i: usize, txn: u32, reasons: &str) -> String {
         let span = self.table.span(txn);
         let mut what = match &span.outcome {

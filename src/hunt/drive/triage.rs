@@ -143,12 +143,16 @@ impl Drive<'_> {
         &self,
         job: usize,
         dir: &RunDir,
-        symptom: &Symptom,
+        symptom: &mut Symptom,
     ) -> Option<(Fingerprint, Cause)> {
         while self.state().retrying > 0 {
             std::thread::sleep(BEAT);
         }
-        let suspect = self.state().tally.suspect(&symptom.seen);
+        let suspect = self
+            .state()
+            .tally
+            .suspect(&symptom.seen)
+            .filter(|_| symptom.unlike.is_none() && symptom.bug.is_none());
         let (id, cause, is_there) = suspect
             .filter(|_| self.disposable && self.terms.args.tries > 0 && symptom.caveat.is_none())?;
         self.doing(
@@ -178,8 +182,8 @@ impl Drive<'_> {
                 _ => None,
             }
         };
-        (!shows(&whole.without(&cause).ok()?)? && (is_there || shows(&whole)?))
-            .then_some((id, cause))
+        symptom.unlike = shows(&whole.without(&cause).ok()?)?.then(|| id.clone());
+        (symptom.unlike.is_none() && (is_there || shows(&whole)?)).then_some((id, cause))
     }
 
     /// Tries a bug again until it has come once more, and leaves the rest until the search has ended.
@@ -249,7 +253,7 @@ impl Drive<'_> {
         state.waiting = waiting;
         drop(state);
         match self
-            .attribute(job, &task.dir, &task.symptom)
+            .attribute(job, &task.dir, &mut task.symptom)
             .filter(|it| it.0 != task.bug)
         {
             Some((id, cause)) => self.state().tally.join(&task.bug, (&id, &cause)),

@@ -34,7 +34,8 @@ pub(in crate::hunt) struct Filed {
 /// What is remembered of an entry while the hunt lasts.
 #[derive(Default)]
 pub(super) struct Notes {
-    symptom: Option<Fingerprint>,
+    /// The first finding.
+    symptom: Option<Symptom>,
     /// All faults before the finding that stands for it.
     had: Vec<Need>,
     /// The moments that came right before it.
@@ -150,9 +151,11 @@ impl Tally {
     /// Returns an entry that waits for experiments which would do for this symptom too.
     fn open_entry(&self, symptom: &Symptom) -> Option<Fingerprint> {
         let has_symptom = |id| {
-            self.notes
-                .get(id)
-                .is_some_and(|it| it.symptom.as_ref() == Some(&symptom.id))
+            self.notes.get(id).is_some_and(|it| {
+                it.symptom
+                    .as_ref()
+                    .is_some_and(|it| (&it.id, &it.unlike) == (&symptom.id, &symptom.unlike))
+            })
         };
         let all = self
             .record
@@ -223,7 +226,7 @@ impl Tally {
             self.notes.insert(
                 id.clone(),
                 Notes {
-                    symptom: Some(symptom.id.clone()),
+                    symptom: Some(symptom.clone()),
                     kinds: kinds.clone(),
                     ..Notes::default()
                 },
@@ -375,10 +378,17 @@ impl Tally {
                 .get(id)
                 .map(|it| it.had.clone())
                 .unwrap_or_default();
+            // Shrinking may slip from a new bug to a known one, which must not make the first finding known.
+            let first = self.notes.get(id).and_then(|it| it.symptom.as_ref());
+            let has_slipped = |(other, its): &(&Fingerprint, &Cause)| {
+                first.is_some_and(|it| {
+                    it.unlike.as_ref() == Some(other) || it.seen.likeness(its) == Likeness::Other
+                })
+            };
             let is_behind = |other: &Fingerprint| open[place..].iter().any(|it| it.0 == *other);
-            let same = self
-                .causes(cause)
-                .find(|it| !is_behind(it.0) && it.1.compare(cause, &had) == Likeness::Same);
+            let same = self.causes(cause).find(|it| {
+                !is_behind(it.0) && !has_slipped(it) && it.1.compare(cause, &had) == Likeness::Same
+            });
             if let Some((other, its)) = same.map(|it| (it.0.clone(), it.1.clone())) {
                 self.join(id, (&other, &its));
                 apart.push((other, its));

@@ -71,6 +71,7 @@ fn failure(code: &str, caveat: Option<&str>) -> Outcome {
         seen: Default::default(),
         first_suspect: None,
         bug: None,
+        unlike: None,
         is_cured: false,
     };
     Outcome {
@@ -258,4 +259,21 @@ fn a_cause_that_is_found_late_takes_in_its_earlier_symptoms() {
         matches!(hunt.listed()[..], [bug @ Bug { seen: 2, .. }] if hunt.below(bug).len() == 1),
         "{hunt:?}"
     );
+}
+
+#[test]
+fn experiments_make_a_finding_known_only_if_it_had_the_accepted_conditions() {
+    let known = caused("lost-write", &[WAL], true).symptoms.remove(0).seen;
+    let id = known.cause().id("kv");
+    for (had, exit) in [(&[ERROR, WAL][..], Exit::Pass), (&[ERROR], Exit::Fail)] {
+        let mut tally = accepting(&id);
+        tally
+            .baseline
+            .causes
+            .insert(id.clone(), known.cause().clone());
+        tally.after(1, &caused("lost-write", had, false));
+        tally.describe(&tally.record.hunt.bugs[0].id.clone(), &known);
+        tally.regroup();
+        assert_eq!(tally.conclude(), exit);
+    }
 }

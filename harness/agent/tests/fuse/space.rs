@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::PROGRAM;
 
 /// The script that the first process in the namespaces runs. The test enters the namespaces through this process.
-const INIT: &str = "mount --make-rprivate / && mount -t tmpfs tmpfs /run && mount -t tmpfs tmpfs /var/lib && ip link set lo up && : >/run/up && exec sleep 600";
+const INIT: &str = "mount --make-rprivate / && mount -t tmpfs tmpfs /run && mount -t tmpfs tmpfs /var/lib && ip link set lo up && : >/run/up && exec sleep 1800";
 
 pub(crate) struct Space {
     outer: Child,
