@@ -191,7 +191,16 @@ impl<'a> Scene<'a> {
         let has_restarted = near
             .iter()
             .any(|it| it.1.may_restart() && it.0.overlaps(found.from, found.until));
-        let harm = Harm::of(&found.code, &found.title, self.is_alone && has_restarted);
+        let harm = match Harm::of(&found.code, &found.title, self.is_alone && has_restarted) {
+            // The sentence must not claim more than the proof does. Both harms count as one in a cause.
+            Harm::Lost
+                if found.explanation.contains("never learned whether")
+                    && !found.explanation.contains("acknowledged") =>
+            {
+                Harm::TakenBack
+            }
+            harm => harm,
+        };
         let signature = signature::of_finding(self.dir, found, &self.entries).unwrap_or_default();
         let says = Mark::new(&found.code, &signature, None).says();
         let (had, near) = match self.episode(found) {

@@ -421,9 +421,16 @@ impl<'a> Search<'a> {
                 .filter(|it| !now.contains(it))
                 .map(Need::words),
         );
+        let length = |it: &Replay| {
+            it.script().map_or(0, |lines| lines.len()) + it.story().map_or(0, |steps| steps.len())
+        };
+        let is_single = self
+            .best
+            .as_ref()
+            .is_some_and(|it| length(&it.replay) == length(&candidate) + 1);
         let (kept, rate) = self.measure(candidate, what, until)?;
         // A miss without several conditions says nothing about any of them.
-        if dropped.len() == 1 || kept && !dropped.is_empty() {
+        if dropped.len() == 1 && is_single || kept && !dropped.is_empty() {
             self.diagnosis.count(
                 &format!("without {}", dropped.join(" or ")),
                 rate.hits,

@@ -48,7 +48,7 @@ fn logs_of_a_cluster_keep_every_message_while_servers_are_cut_off_killed_and_pau
 fn assert_only_the_old_leader_differs(shell: &Shell, output: &str) {
     let verdict: Value = serde_json::from_str(&read(shell, "verdict.json")).expect("JSON");
     let text = |value: &Value| value.as_str().expect("a text").to_owned();
-    assert!(text(&verdict["story"]).starts_with("nats 2.9."), "{output}");
+    assert!(text(&verdict["story"]).contains("\nnats 2.9."), "{output}");
     for check in verdict["checks"].as_array().expect("a list") {
         let is_excused = check["name"] == "replicas";
         assert!(is_excused || check["verdict"] == "pass", "{output}");

@@ -15,11 +15,13 @@ pub const LOST_WRITE: &str = "lost write";
 /// The same if the write was read, but not acknowledged.
 pub const TAKEN_BACK: &str = "read taken back";
 
+/// The positions of the call that added an element, and of the first and the last read that showed it.
+type Life = (Option<usize>, Option<(usize, usize)>);
+
 /// What the successful calls have done with one list.
 #[derive(Default)]
 struct List {
-    /// For each element, the positions of the call that added it, and of the first and the last read that showed it.
-    elements: BTreeMap<i64, (Option<usize>, Option<(usize, usize)>)>,
+    elements: BTreeMap<i64, Life>,
     reads: Vec<usize>,
 }
 

@@ -18,6 +18,13 @@ pub struct Taken {
     pub is_torn: bool,
 }
 
+impl State {
+    /// Returns whether a part of a write stays.
+    pub fn is_torn(&self) -> bool {
+        self.cuts.iter().any(|it| matches!(it.1, Way::Torn(..)))
+    }
+}
+
 impl Recording {
     /// Returns what the crash of a state takes.
     pub fn taken(&self, state: &State) -> Taken {
@@ -26,7 +33,7 @@ impl Recording {
                 .disks(state)
                 .flat_map(|(disk, way)| disk.moments_lost(way))
                 .collect(),
-            is_torn: state.cuts.iter().any(|it| matches!(it.1, Way::Torn(..))),
+            is_torn: state.is_torn(),
         }
     }
 
