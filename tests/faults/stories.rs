@@ -47,7 +47,8 @@ fn a_bug_that_needs_quiet_shrinks_to_its_steps_and_writes_wash_it_away() {
     shell
         .schism(&["shrink", "latest", "--tries", "1"])
         .code(1)
-        .says("  kill n1\n  start n1\n  stop n1\n");
+        .says("with a clean stop in place of the kill: seen in 1 of 1")
+        .says("  stop n1\n  start n1\n  stop n1\n");
     let shrunk = shell.schism(&["repro", "latest-fail", "--tries", "1"]);
     shrunk.code(1).says("steps each");
     assert!(!read(&shell, "story.jsonl").contains("chore"));

@@ -138,6 +138,14 @@ fn assert_no_nonsense(name: &str, text: &str) {
     }
 }
 
+/// Returns the parts of an explanation. A page lists them, and heads the steps of a cycle in its own way.
+fn clauses(explanation: &str) -> impl Iterator<Item = &str> {
+    explanation
+        .split(". ")
+        .flat_map(|it| it.split(": "))
+        .filter(|it| !it.contains(" came before "))
+}
+
 /// Checks that the text of a page includes the run's summary (`story`), the findings, and the sections "Certainty" and "Next steps".
 fn tells(name: &str, report: &Report, text: &str) {
     let words = |text: &str| {
@@ -152,7 +160,8 @@ fn tells(name: &str, report: &Report, text: &str) {
         parts.extend(["Next steps".to_owned(), "schism ".to_owned()]);
     }
     for view in report.findings.iter().take(html::MAX_CARDS) {
-        parts.extend([view.finding.title.clone(), view.finding.explanation.clone()]);
+        parts.push(view.finding.title.clone());
+        parts.extend(clauses(&view.finding.explanation).map(str::to_owned));
     }
     for part in parts {
         assert!(
@@ -234,12 +243,14 @@ fn without_scripts_the_page_has_verdict_findings_matrix_and_faults() {
         let model = report.matrix.rows[0].model.as_str();
         for part in [
             "FAIL",
-            &finding.explanation,
             model,
             "Could the test be wrong?",
             "0/20 probes crossed",
             "needs JavaScript",
-        ] {
+        ]
+        .into_iter()
+        .chain(clauses(&finding.explanation))
+        {
             assert!(
                 text.contains(&part.to_lowercase()),
                 "{name} lacks {part:?}:\n{text}"
