@@ -174,7 +174,7 @@ run: { time: 10m, settle: 3s, rate: 30/s, reads: 0.2 }
         let record = std::fs::read_to_string(record.expect("a record")).expect("text");
         assert!(record.contains("register on 1 with"), "{record}");
         // The program has changed since then.
-        hunt("none", "--budget 2m --until-fail --jobs 1")
+        hunt("none", "--budget 5m --until-fail --jobs 1")
             .code(1)
             .says("at every file operation")
             .says("5 of 5");

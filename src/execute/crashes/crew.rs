@@ -1,7 +1,7 @@
 //! Lets benches try states. Servers that start often wait, for an election say, so there may be more labs than processors.
 
 use std::{
-    cell::RefCell,
+    cell::{OnceCell, RefCell},
     sync::{
         Arc,
         atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed},
@@ -330,12 +330,14 @@ fn try_states(plan: &Plan<'_>, bench: &mut Bench, board: &Board) -> Result<(), F
             .twin
             .as_ref()
             .map(|twin| move || origin.crash(twin, stage, nodes));
-        let awaited = RefCell::new(None);
+        let (awaited, held) = (RefCell::new(None), OnceCell::new());
+        let hold = || _ = held.get_or_init(|| Arc::clone(&plan.relay.examining));
         let gate = |crash: &Crash, shape: &str| {
             let trouble = (shape.to_owned(), crash.loses_power());
             // A trial that has waited once is seen through.
             let end = (awaited.borrow().is_none())
                 .then(|| board.gate(&class, &trouble, task.is_due, nodes.len() == 1))?;
+            hold();
             awaited.replace(end.is_none().then_some(trouble));
             end
         };
@@ -372,16 +374,14 @@ fn try_states(plan: &Plan<'_>, bench: &mut Bench, board: &Board) -> Result<(), F
             keep::offer(plan, bench, board, tried, Some(&fillings))?;
             continue;
         };
-        plan.relay.examining.fetch_add(1, Relaxed);
-        let examined = diagnose::examine(
+        hold();
+        diagnose::examine(
             plan,
             bench,
             board,
             (class.clone(), task.clone()),
             (tried, mark),
-        );
-        plan.relay.examining.fetch_sub(1, Relaxed);
-        examined?;
+        )?;
     }
     Ok(())
 }

@@ -24,10 +24,7 @@ mod trial;
 
 use std::{
     path::Path,
-    sync::{
-        Arc, OnceLock,
-        atomic::{AtomicUsize, Ordering::Relaxed},
-    },
+    sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
 
@@ -75,17 +72,17 @@ impl Plan<'_> {
     }
 }
 
-/// Passes a signal on to the trials. The first one lets the experiments on a failure end.
+/// Passes a signal on to the trials. The first one lets a failure be seen through.
 struct Relay {
     stop: StopToken,
-    /// The number of failures that are being examined.
-    examining: AtomicUsize,
+    /// Each trial that waits for a failing server, or examines its failure, holds a copy.
+    examining: Arc<()>,
     wished: OnceLock<Instant>,
 }
 
 impl Hears for Relay {
     fn wish(&self, _: Wish, _: Exit) {
-        if self.wished.set(Instant::now()).is_err() || self.examining.load(Relaxed) == 0 {
+        if self.wished.set(Instant::now()).is_err() || Arc::strong_count(&self.examining) == 1 {
             self.stop.stop();
         }
     }
@@ -95,7 +92,7 @@ impl Relay {
     /// Returns whether no further trial may begin, and ends those that have had their time.
     fn is_closing(&self) -> bool {
         if self.wished.get().is_some_and(|at| {
-            self.examining.load(Relaxed) == 0 || at.elapsed() > Duration::from_secs(15)
+            Arc::strong_count(&self.examining) == 1 || at.elapsed() > Duration::from_secs(30)
         }) {
             self.stop.stop();
         }
@@ -123,7 +120,7 @@ pub(super) fn run(
     let signals = Signals::watch()?;
     let relay = Arc::new(Relay {
         stop: StopToken::new(),
-        examining: AtomicUsize::new(0),
+        examining: Arc::default(),
         wished: OnceLock::new(),
     });
     signals.tell(&relay);

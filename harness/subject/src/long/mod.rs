@@ -80,6 +80,10 @@ pub struct Long<O: Codec> {
     pub(super) warning: Cause,
 }
 
+// It was released with these traits, and nothing changes it once it is made.
+impl<O: Codec> std::panic::UnwindSafe for Long<O> {}
+impl<O: Codec> std::panic::RefUnwindSafe for Long<O> {}
+
 /// The calls that were kept of a long run, and the facts about all calls.
 pub(super) type Surveyed<O> = (Read<O>, Long<O>);
 
