@@ -203,7 +203,7 @@ mod nightly {
 
         // Simulate a network that accepts the rules of a partition, but still delivers all packets.
         let pods = pods.with("ignores-cuts", "");
-        pods.schism(&run).code(0);
+        pods.schism(&run).code(3).says("was not verified");
         let steps = pods.steps("partition");
         let verify = steps.iter().find(|(step, ..)| step == "verify");
         let (_, took_effect, detail) = verify.expect("the partition has a verify step");

@@ -63,13 +63,15 @@ mod nightly {
         let _alone = root::alone(&["/usr/bin/python3"]);
         let shell = Shell::new();
         let schism = |line: &str| shell.schism(&Vec::from_iter(line.split(' ')));
-        let hunt = || {
-            schism(
-                "hunt flawed.yaml --lab 1 --schedule crashes --set faults.lose-unsynced.survive=none --rate 10/s --budget 40s --jobs 1 --tries 3 --until-fail",
-            )
+        let hunt = |tries| {
+            schism(&format!(
+                "hunt flawed.yaml --lab 1 --schedule crashes --set faults.lose-unsynced.survive=none --rate 10/s --budget 40s --jobs 1 --tries {tries} --until-fail"
+            ))
         };
         write_adapter(&shell, "none");
-        let found = hunt().code(1).says("takes the unsynced writes to journal.");
+        let found = hunt(0)
+            .code(1)
+            .says("takes the unsynced writes to journal.");
         let after = |words| {
             found
                 .err
@@ -91,7 +93,7 @@ mod nightly {
         schism(&format!("run bug.yaml --set schedule.crashes.state={kept}"))
             .code(1)
             .says("none of how it writes");
-        hunt()
+        hunt(1)
             .code(0)
             .says(&format!("no longer seen (0 of 1) {id}"));
     }

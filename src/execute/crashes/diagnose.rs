@@ -262,9 +262,12 @@ impl Inquiry<'_> {
         let last = self
             .attempt(&self.task.clone(), !needs_record, false)?
             .filter(|it| self.is_shown_by(it));
+        if self.plan.stop.is_stopped() {
+            return Ok(Found::Unclear);
+        }
         self.diagnosis
             .count("the same crash again", last.is_some().into(), 1);
-        if last.is_none() || self.plan.stop.is_stopped() {
+        if last.is_none() {
             return Ok(Found::Unclear);
         }
         let all = causes

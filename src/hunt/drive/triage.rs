@@ -123,7 +123,9 @@ impl Drive<'_> {
                     .iter_mut()
                     .filter(|it| number == 0 && it.marks.iter().any(|mark| hits.contains(&mark.0)))
                 {
-                    symptom.bug = Some((bug.id.clone(), cause.clone()));
+                    // A script has only the conditions of its bug, but a recording also has the states of others.
+                    symptom.bug =
+                        (!replay.is_of_crashes()).then(|| (bug.id.clone(), cause.clone()));
                 }
                 match run.symptoms.is_empty() {
                     true => self.discard(&[run])?,

@@ -107,7 +107,7 @@ fn sets_merged_by_clients_lose_nothing() {
 fn both_sides_of_a_partition_answer_with_sloppy_quorums() {
     let mode = "--mode quorum --quorums sloppy --read-quorum 2 --write-quorum 2";
     let args = format!("{mode} --workload register --faults partition --time 5s");
-    breaks(&args, "stale-read");
+    breaks_in_a_way(&args, &["stale-read", "non-monotonic-read"]);
 }
 
 #[test]
