@@ -204,6 +204,16 @@ impl RegisteredTarget {
         matches!(self.kind, TargetKind::Product | TargetKind::Adapter)
     }
 
+    /// Returns the built-in client that an adapter uses.
+    pub(crate) fn client(&self) -> Option<&'static adapter::Borrowed> {
+        self.file?.client()
+    }
+
+    /// Returns true if this is an adapter that says itself how calls are made.
+    pub(crate) fn has_own_calls(&self) -> bool {
+        self.kind == TargetKind::Adapter && self.client().is_none()
+    }
+
     /// Returns the names of the target's options.
     pub(crate) fn option_names(&self) -> &[&'static str] {
         &self.keys[1..]
@@ -345,6 +355,12 @@ impl RegisteredTarget {
 
     /// Returns what `--at` accepts, or `None` if the target does not take that flag.
     pub(crate) fn attaching(&self) -> Option<Attaching> {
+        if let Some(rules) = self.client().and_then(|it| find(&it.name)?.attaching()) {
+            return Some(Attaching {
+                path: None,
+                ..rules
+            });
+        }
         self.product
             .as_ref()
             .map_or(Some(Attaching::PLAIN), |p| p.attaching)
@@ -357,6 +373,12 @@ impl RegisteredTarget {
         servers: Servers,
         certificate: Option<ClientCertificate>,
     ) -> Result<Service, Failure> {
+        if let Some(file) = self
+            .adapter_file(options)
+            .filter(|_| self.client().is_some())
+        {
+            return adapters::attached(file?, servers, certificate);
+        }
         let Some(product) = &self.product else {
             let why = format!("{} does not support --at", self.name);
             return Err(Failure::usage(why));
@@ -378,7 +400,11 @@ impl RegisteredTarget {
     /// Returns the general defaults that this target overrides, as pairs of a configuration key and a value, such as
     /// `("run.time", "2m")`.
     pub(crate) fn run_defaults(&self) -> Vec<(&'static str, &'static str)> {
-        let own = self.product.as_ref().map_or(&[][..], |p| p.run_defaults);
+        let original = self.client().and_then(|it| find(&it.name)).unwrap_or(self);
+        let own = original
+            .product
+            .as_ref()
+            .map_or(&[][..], |p| p.run_defaults);
         let workload = self.file.and_then(AdapterFile::workload);
         own.iter()
             .copied()

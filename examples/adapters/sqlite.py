@@ -167,27 +167,28 @@ def drain(sql, key, value):
 
 # ---
 def answer(database, call):
-    """Makes a call in a transaction. If the transaction fails, nothing happened, because SQLite runs in this process.
-
-    If your database is a server, COMMIT can report an error although the change took effect. In that case return `info`, not `fail`.
-    """
+    """Makes a call in a transaction. Only after an error of COMMIT may the change have taken effect all the same."""
     function = FUNCTIONS.get((hello["workload"], call["f"].replace("-", "_")))
     if function is None:
         return {"fail": "unsupported"}
+    outcome = "fail"
     try:
+        database.execute(f"PRAGMA synchronous = {hello.get('options', {}).get('synchronous', 'EXTRA')}")
         database.execute("BEGIN IMMEDIATE")
         said = function(lambda text, *values: database.execute(text, values), call.get("key"), call.get("value"))
+        outcome = "info"
         database.execute("COMMIT")
         return {"ok": said}
     except (Refused, sqlite3.Error) as e:
         if database.in_transaction:
             database.execute("ROLLBACK")
-        return {"fail": str(e)}
+        return {outcome: str(e)}
 
 
 hello = json.loads(sys.stdin.readline())["hello"]
 # Each run has its own file, which is not removed afterwards.
-path = f"{tempfile.gettempdir()}/schism-{hello['space']}.db"
+folder = sys.argv[1] if sys.argv[1:] else tempfile.gettempdir()
+path = f"{folder}/schism-{hello['space']}.db"
 connection = sqlite3.connect(path, timeout=hello["deadline_ms"] / 2000, isolation_level=None)
 print(json.dumps({"ready": {"v": 2, "ops": sorted({workload for workload, _ in FUNCTIONS})}}), flush=True)
 for line in sys.stdin:

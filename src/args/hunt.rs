@@ -29,7 +29,7 @@ Examples:
     mut_arg("time", |arg| arg.help("How long clients and faults run on each cluster")),
     mut_arg("verbose", |arg| arg.help("Also show the messages of each run")),
     mut_arg("expr", hidden),
-    mut_arg("dry_run", hidden),
+    mut_arg("dry_run", searching("Only check the configuration, and show the members of a Compose file")),
     mut_arg("repeat", hidden),
     mut_arg("retry_errors", hidden),
     mut_arg("resume", hidden),
@@ -61,7 +61,6 @@ impl HuntArgs {
         let cases = &self.run.campaign;
         let flags = [
             ("--expr", cases.expr.is_some()),
-            ("--dry-run", cases.dry_run),
             ("--repeat", cases.repeat.is_some()),
             ("--retry-errors", cases.retry_errors.is_some()),
             ("--resume", cases.resume.is_some()),

@@ -9,6 +9,7 @@ use clap::{Args, ValueEnum, value_parser};
 #[command(after_help = "\
 Examples:
     schism new mydb --http http://localhost:7000
+    schism new mydb --client postgres --launch 'mydb --port {port} --data {data}'
     schism new mydb --stdio 'python3 /home/me/adapter.py' --at localhost:7000
     schism new mydb --workload bank                         creates a Python adapter for you to fill in
     schism new mydb --workload bank --http http://localhost:7000
@@ -16,7 +17,7 @@ Examples:
     schism new mydb --http http://localhost:7000 --setup 'make && sudo make install' --launch 'mydb --data {data}'
     schism new stack --model python       creates stack.py, for schism check --model ./stack.py
     schism new --node python              creates node.py, for schism run --program ./node.py")]
-#[command(group(clap::ArgGroup::new("how").required(true).multiple(true).args(["http", "stdio", "workload", "model", "node"])))]
+#[command(group(clap::ArgGroup::new("how").required(true).multiple(true).args(["client", "http", "stdio", "workload", "model", "node"])))]
 #[command(group(clap::ArgGroup::new("servers").args(["launch", "compose"])))]
 pub(crate) struct NewArgs {
     /// Name of the database and of the new folder: lowercase letters, digits and hyphens.
@@ -28,6 +29,9 @@ pub(crate) struct NewArgs {
     /// Program that calls the database and speaks JSON Lines.
     #[arg(long, value_name = "COMMAND", conflicts_with = "http")]
     pub(crate) stdio: Option<String>,
+    /// Protocol that the database speaks, for which schism has a client.
+    #[arg(long, value_name = "NAME", value_parser = adapter::CLIENTS.map(|it| it.0), conflicts_with_all = ["http", "stdio", "model", "node"])]
+    pub(crate) client: Option<String>,
     /// Workload to serve, such as bank. Without --http or --stdio, schism creates a program that you fill in.
     #[arg(long, value_name = "NAME")]
     pub(crate) workload: Option<String>,

@@ -33,9 +33,10 @@ pub(crate) struct RunArgs {
     #[command(flatten)]
     pub(crate) campaign: CampaignArgs,
 
-    /// Create a local cluster of N nodes for this run (needs root), or use the lab with this name.
+    /// Create a local cluster of N nodes for this run (needs root), or use the lab with this name. Without N, it has three
+    /// nodes. A Compose file sets the number itself.
     #[arg(
-        long,
+        long, num_args = 0..=1, default_missing_value = "3",
         value_name = "N|NAME",
         help_heading = "Cluster",
         conflicts_with = "node"
@@ -54,6 +55,14 @@ pub(crate) struct RunArgs {
     /// their images run in the lab instead, which has every fault.
     #[arg(long, value_name = "FILE", help_heading = "Cluster", conflicts_with_all = ["node", "docker", "podman"])]
     pub(crate) compose: Option<PathBuf>,
+    /// With --compose and --lab, the services that clients call. Default: schism chooses them; --dry-run shows which.
+    #[arg(
+        long,
+        value_name = "NAME[:PORT]",
+        value_delimiter = ',',
+        help_heading = "Cluster"
+    )]
+    pub(crate) members: Vec<String>,
     /// Host that runs the containers of --docker, --podman or --compose, as [USER@]HOST[:PORT]. schism logs in over SSH and calls
     /// the container engine there. The Compose file must be on that host.
     #[arg(long, value_name = "HOST", help_heading = "Cluster", conflicts_with_all = ["lab", "node", "pods"])]

@@ -22,6 +22,14 @@ pub(crate) trait Housing: Send + Sync {
     fn start(&self, _cluster: &Cluster) -> Result<(), Error> {
         Ok(())
     }
+    /// Returns whether the node of a companion has turned out to have no server, once the servers were started.
+    fn is_done(&self, _node: &Node) -> bool {
+        false
+    }
+    /// Returns how the servers differ from what the user has described.
+    fn warnings(&self) -> Vec<checkers::Cause> {
+        Vec::new()
+    }
     /// Returns the images of the servers, as the end of a version names them.
     fn images(&self) -> Option<String> {
         None
@@ -61,6 +69,8 @@ pub(crate) struct Housed {
     /// One `System` value per node, for health checks. Each value knows only its own node. The whole system is healthy when all
     /// of these values report that they are healthy.
     pub(crate) each: Vec<Arc<dyn System>>,
+    /// The nodes that serve clients.
+    pub(crate) members: Vec<Node>,
     /// That which runs the servers.
     pub(crate) housing: Arc<dyn Housing>,
 }
@@ -106,7 +116,10 @@ impl System for Housed {
         self.housing.data_files()
     }
     fn client_port(&self, node: &Node) -> u16 {
-        self.system.client_port(node)
+        match self.members.iter().any(|it| it.name == node.name) {
+            true => self.system.client_port(node),
+            false => 0,
+        }
     }
     fn processes(&self) -> Option<&dyn Processes> {
         Some(self.housing.processes())

@@ -56,10 +56,32 @@ impl Space {
         }
     }
 
-    /// Sets the node names of the servers.
-    pub(crate) fn named(mut self, names: Vec<String>) -> Self {
-        self.names = names;
-        self
+    /// Creates the space of a run whose servers are at these addresses, unless the target names some. By default, the connections
+    /// are not encrypted: `guard_password` makes the user choose if a password would leave this machine.
+    pub(crate) fn on(
+        target: &TargetConfig,
+        nodes: &[control::Node],
+        at: Vec<adapter::Address>,
+    ) -> Self {
+        let mut target = target.clone();
+        if target.at.is_empty() {
+            target.at = at.into_iter().map(At::from).collect();
+            if !target.login.has_certificates() {
+                target.login.tls.get_or_insert(TlsChoice::Off);
+            }
+        }
+        Self {
+            names: nodes.iter().map(|it| it.name.clone()).collect(),
+            ..Self::new(&target)
+        }
+    }
+
+    /// Gives the space another name.
+    pub(crate) fn called(self, name: &str) -> Self {
+        Self {
+            name: name.to_owned(),
+            ..self
+        }
     }
 
     /// Returns the system under test, attached to all servers of the space.
@@ -73,7 +95,16 @@ impl Space {
             let service = self.service_at(|place| place == which)?;
             Ok(Arc::clone(service.system()))
         };
-        (0..self.at.len()).map(alone).collect()
+        // Each may wait for the settings of a server that does not run yet.
+        std::thread::scope(|scope| {
+            let all = Vec::from_iter((0..self.at.len()).map(|it| scope.spawn(move || alone(it))));
+            all.into_iter()
+                .map(|it| {
+                    it.join()
+                        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+                })
+                .collect()
+        })
     }
 
     /// Returns the system under test, attached to some of the servers. `chosen` selects the servers by their index.
@@ -187,7 +218,7 @@ fn login(config: &LoginConfig, at: &[At]) -> Result<Login, Failure> {
     };
     Ok(Login {
         user: config.user.clone(),
-        password: access::secret(&config.password)?,
+        password: access::secret(&config.password)?.or(config.found.clone()),
         tls: match config.tls {
             Some(TlsChoice::Off) => Tls::Off,
             Some(TlsChoice::Unverified) => Tls::Unverified,

@@ -18,9 +18,9 @@ use subject::exit::{Exit, Failure};
 use crate::{
     args::{AdapterCommand, AdapterTestArgs, AdapterTryArgs, Loudness, Progress, RunArgs},
     config::{Config, Layers, read_adapter},
-    execute::{provision, releases},
+    execute::{audition::audition, provision, releases},
     output::{terminal::Terminal, ui::Ui},
-    recorded::tested_adapters,
+    recorded::{logs, tested_adapters},
     registry,
     registry::RegisteredTarget,
 };
@@ -74,10 +74,12 @@ fn with_options(file: &Path, set: &[String]) -> Result<Arc<AdapterFile>, Failure
 }
 
 fn test(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Failure> {
+    if read_adapter(&args.file)?.client().is_some() {
+        return test_server(args, terminal);
+    }
     let Some(lab) = &args.lab else {
         return check(args, with_options(&args.file, &args.set)?, None, terminal);
     };
-    read_adapter(&args.file)?;
     let (entry, mut config, mut layers) = configured(&args.file, Some(lab), &args.set)?;
     let ui = Ui::new(terminal, Progress::None, Loudness::Usual, false);
     releases::fetch_for(&mut config, &mut layers, &ui)?;
@@ -89,10 +91,75 @@ fn test(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Failure> {
         Ok(()) => check(args, file, Some((cluster, system)), terminal),
         Err(error) => Err(error.into()),
     };
+    if !matches!(checked, Ok(Exit::Pass)) {
+        keep_logs(cluster, &**system, terminal);
+    }
     let stopped = system.stop(cluster);
     let exit = checked?;
     stopped?;
     Ok(exit)
+}
+
+/// Copies the logs of the nodes to a folder, which the next test of this adapter reuses.
+fn keep_logs(cluster: &Cluster, system: &dyn System, terminal: &Terminal) {
+    let folder = terminal.runs().join(".adapter-test").join(system.name());
+    let _ = std::fs::remove_dir_all(&folder);
+    let keep = |node: &Node, log: &str| {
+        let bytes = logs::fetch(&**cluster.remote(&node.name), log, 1 << 24).ok()?;
+        let file = folder.join(format!("{node}-{}", log.rsplit('/').next()?));
+        std::fs::create_dir_all(&folder)
+            .and_then(|()| std::fs::write(file, bytes))
+            .ok()
+    };
+    let all = cluster.nodes().iter().flat_map(|node| {
+        system
+            .log_files(node)
+            .into_iter()
+            .filter_map(|log| keep(node, &log))
+    });
+    if all.count() > 0 {
+        terminal.say(&format!(
+            "the logs of the nodes are in {}\n",
+            folder.display()
+        ));
+    }
+}
+
+/// Tests an adapter with a built-in client. That client is trusted, so the question is which of its workloads the server serves.
+fn test_server(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Failure> {
+    let set = Vec::from_iter(
+        args.set.iter().cloned().chain(
+            args.at
+                .iter()
+                .map(|it| format!("target.at={}", json!([it]))),
+        ),
+    );
+    let (entry, mut config, mut layers) = configured(&args.file, args.lab.as_deref(), &set)?;
+    let (asked, ui) = (
+        args.workload.as_deref().map(workload).transpose()?,
+        Ui::new(terminal, Progress::None, Loudness::Usual, false),
+    );
+    releases::fetch_for(&mut config, &mut layers, &ui)?;
+    let mut all = audition(&config, &provision::provision(entry, &config, &ui)?, &ui)?;
+    all.retain(|name, _| asked.is_none_or(|it| it.name == *name));
+    let served = all.values().filter(|it| it.is_none()).count();
+    let checks = all.iter().map(|(name, why)| Checked {
+        name,
+        mark: if why.is_some() {
+            Mark::Skipped
+        } else {
+            Mark::Good
+        },
+        saw: why
+            .as_ref()
+            .map_or("served".to_owned(), |why| format!("left out: {why}")),
+        fix: String::new(),
+    });
+    terminal.print(&match args.json {
+        true => format!("{}\n", json!({ "adapter": entry.name, "passed": served > 0, "checks": Vec::from_iter(checks.map(|it| as_json(it.name, &it))) })),
+        false => format!("{}\n{} serves {served} of {} workloads\n", String::from_iter(checks.map(|it| line(&it, 12))), entry.name, all.len()),
+    });
+    Ok(if served > 0 { Exit::Pass } else { Exit::Fail })
 }
 
 /// Makes the checks, on `lab` if there is one.
@@ -283,6 +350,12 @@ fn complained(dir: &Path) -> Vec<String> {
 fn attempt(args: &AdapterTryArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let file = with_options(&args.file, &args.set)?;
     let at = address(args.at.as_deref())?;
+    if let Some(client) = file.client() {
+        return Err(Failure::usage(format!(
+            "{} uses schism's own client for {}, so it has no calls to try; use `schism adapter test`",
+            file.name, client.name
+        )));
+    }
     let workload = meant(args, &file, at.as_ref())?;
     let (key, value) = argument(workload, &args.call, &args.with)?;
     let at = at.unwrap_or_else(|| file.here());

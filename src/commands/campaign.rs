@@ -67,9 +67,16 @@ pub(crate) fn begin(
     let seed = choose(config.run.seed)?;
     let mut suite = Suite::new(&cases, seed, shard, options, (Utc::now(), random()?))?;
     if said.dry_run {
-        cases
-            .iter()
-            .try_for_each(|case| crate::execute::refuse::foreseen(&case.config))?;
+        let mut said = Vec::new();
+        for case in &cases {
+            let lines = crate::execute::dry::foresee(&case.config, true)?;
+            if !said.contains(&lines) {
+                lines.iter().for_each(|it| {
+                    terminal.say(&format!("{}\n", reports::escape::inert(it, 2000)))
+                });
+            }
+            said.push(lines);
+        }
         terminal.print(&match args.json {
             true => format!(
                 "{}\n",

@@ -9,7 +9,7 @@ use crate::{
     campaign::Shard,
     config::Config,
     execute::choose,
-    hunt::{Terms, drive},
+    hunt::{Terms, drive, dry_run},
     output::{terminal::Terminal, ui::last_words},
 };
 
@@ -18,7 +18,10 @@ const BUDGET: Duration = Duration::from_secs(600);
 
 /// Hunts. With `--json`, the last line is a verdict even if the hunt could not begin.
 pub(crate) fn hunt(args: &HuntArgs, terminal: &Terminal) -> Result<Exit, Failure> {
-    let ended = terms(args).and_then(|terms| drive(&terms, terminal));
+    let ended = terms(args).and_then(|terms| match args.run.campaign.dry_run {
+        true => dry_run(&terms, terminal),
+        false => drive(&terms, terminal),
+    });
     if let (Err(failure), true) = (&ended, args.run.json) {
         last_words(failure, |line| terminal.print(line));
     }

@@ -15,6 +15,7 @@ pub(crate) fn node(args: &[String]) -> ExitCode {
     let rest: Vec<OsString> = args.iter().skip(1).map(OsString::from).collect();
     match args.first().map(String::as_str) {
         Some("program") => program::node_main(&rest),
+        Some("stdio") => adapter::node_main(&rest),
         Some("image") => image::node_main(&rest),
         Some("embedded") => embedded::node_main(&rest),
         Some("lab-supervisor") => lab::supervisor_main(&rest),

@@ -204,6 +204,7 @@ impl Layers {
             Mapping::from_iter([("lab".into(), lab), ("compose".into(), compose)]).into()
         });
         set("--lab", "cluster", both)?;
+        set("--members", "cluster.members", names(&args.members))?;
         set(
             "--engine-host",
             "cluster.engine_host",

@@ -194,6 +194,9 @@ pub(crate) struct LoginConfig {
     pub(crate) user: Option<String>,
     /// The password.
     pub(crate) password: Option<Secret>,
+    /// The password that a Compose file gives its servers.
+    #[serde(skip)]
+    pub(crate) found: Option<control::Password>,
     /// Whether connections are encrypted.
     pub(crate) tls: Option<TlsChoice>,
     /// A file of trusted certificate authorities.
@@ -242,6 +245,12 @@ pub(crate) struct ClusterConfig {
     pub(crate) podman: Vec<String>,
     /// The Compose file of the containers. With `lab`, their images run there.
     pub(crate) compose: Option<PathBuf>,
+    /// The services of that file that clients call in a lab, each as `NAME` or `NAME:PORT`, unless schism chooses them.
+    #[serde(deserialize_with = "listed::listed")]
+    pub(crate) members: Vec<String>,
+    /// Further services of it that faults strike.
+    #[serde(deserialize_with = "listed::listed")]
+    pub(crate) companions: Vec<String>,
     /// The host of the container engine, if that is another machine.
     pub(crate) engine_host: Option<NodeSpec>,
     /// Kubernetes pods.
@@ -467,6 +476,14 @@ impl Config {
                 "cluster",
                 format!("use either `{one}` or `{other}`, not both"),
             );
+        }
+        for (key, names) in [
+            ("cluster.members", &self.cluster.members),
+            ("cluster.companions", &self.cluster.companions),
+        ] {
+            if !names.is_empty() && self.source != NodeSource::Composed {
+                return bad(key, "applies only to a Compose file in a lab; name running containers with --docker".to_owned());
+            }
         }
         let has_engine = self.cluster.has_containers() && self.cluster.pods.is_none();
         if self.cluster.engine_host.is_some() && !has_engine {

@@ -88,6 +88,7 @@ impl<'a> Sources<'a> {
                 file.display()
             )));
         }
+        layers.count_nodes();
         layers.suit_target();
         Ok(layers)
     }

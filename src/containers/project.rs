@@ -192,11 +192,7 @@ fn command(compose: &[String], words: &[&str]) -> Command {
     command.root().deadline(PATIENCE)
 }
 
-pub(super) fn said(
-    machine: &Machine,
-    compose: &[String],
-    words: &[&str],
-) -> Result<String, Failure> {
+fn said(machine: &Machine, compose: &[String], words: &[&str]) -> Result<String, Failure> {
     let said = machine.exec(&command(compose, words))?;
     match said.success() {
         true => Ok(said.text()),

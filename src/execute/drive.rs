@@ -56,6 +56,8 @@ pub(crate) struct Ready {
     pub(crate) service: Service,
     /// The run's data on the servers, if the run uses existing servers instead of deploying its own.
     pub(crate) space: Option<Space>,
+    /// What can be learnt only from the running servers.
+    pub(crate) later: super::provision::Later,
     /// What `nemesis::preflight` found out about the nodes: which tools faults can use there.
     pub(crate) capabilities: Capabilities,
     /// The timers on the nodes that undo the faults if schism dies. Some runs have no timers.

@@ -15,7 +15,8 @@ use runner::{RunError, StopToken, blocking};
 use subject::{
     clients::AnyClients,
     exit::Failure,
-    health::{Asked, Entry, Recovery, Restart, Unwell, Writes},
+    health::{Asked, Entry, PASSING, Recovery, Remark, Restart, Unwell, Writes},
+    record::Record,
     writes::Tally,
 };
 
@@ -57,7 +58,7 @@ pub(super) struct Recovered {
     /// True if a node runs, but fails the health check.
     is_unwell: bool,
     /// True if a node does not start.
-    is_down: bool,
+    pub(super) is_down: bool,
 }
 
 impl Recovered {
@@ -152,6 +153,51 @@ impl Recovering {
         }
         if survey && !recovered.lost {
             self.record(clients, (from, since), tallies, None).await;
+        }
+        Ok(())
+    }
+
+    /// Finds out whether a restart ends an outage that has followed errors of a disk or the like, and records that.
+    pub(super) async fn try_restart(&self, clients: &mut dyn AnyClients) -> Result<(), RunError> {
+        let mut faults = Record::read(self.watch.dir.path())
+            .map(|it| it.faults)
+            .unwrap_or_default();
+        faults.retain(|it| {
+            it.took_effect() && it.kind.parse().is_ok_and(|kind| PASSING.contains(&kind))
+        });
+        let first = faults
+            .iter()
+            .find(|it| it.healed >= clients.wrote())
+            .or(faults.last());
+        let Some((after, since)) = first.map(|it| (it.kind.clone(), it.began)) else {
+            return Ok(());
+        };
+        let restart = move |this: &Self| {
+            let Watch {
+                cluster, system, ..
+            } = &this.watch;
+            let struck = Vec::from_iter(
+                cluster
+                    .nodes()
+                    .iter()
+                    .filter(|node| faults.iter().any(|it| it.nodes.contains(&node.name))),
+            );
+            let is_well = struck
+                .iter()
+                .all(|it| this.injector.restart(it) == Ok(true))
+                && system.check_health(cluster, this.settle).is_ok();
+            is_well.then(|| struck.iter().map(|it| it.name.clone()).collect())
+        };
+        if let Some(nodes) = self.aside(restart).await {
+            let now = self.watch.clock.now();
+            clients.write(&self.stop, (now, false), self.settle).await?;
+            if clients.wrote() >= Some(now) {
+                self.watch.record(&Remark::Cured {
+                    nodes,
+                    after,
+                    since,
+                });
+            }
         }
         Ok(())
     }

@@ -12,9 +12,11 @@
 //! The recorded calls are always checked, even if an earlier step failed. Errors are reported separately from findings. The
 //! verdict is written last, and a failure to write a report such as `report.html` does not change it.
 
+pub(crate) mod audition;
 #[cfg(feature = "agent")]
 mod crashes;
 mod drive;
+pub(crate) mod dry;
 mod episodes;
 mod heal;
 mod judge;
@@ -78,7 +80,7 @@ use crate::{
     publish::{baseline, broken_run, ci::CiRun, index, pages, pages::PAGE},
     recorded::{adapter_copy, tested_adapters},
     registry,
-    registry::{RegisteredTarget, TargetKind},
+    registry::RegisteredTarget,
 };
 
 /// The number of sessions that are opened to a host before the first fault: for the probes of a fault, for a look at the server and at
@@ -224,6 +226,7 @@ fn deploy(
     // outlive the system that runs on them.
     let Provisioned {
         held,
+        later,
         space,
         cluster,
         access,
@@ -297,6 +300,7 @@ fn deploy(
         cluster,
         service,
         space,
+        later,
         capabilities,
         deadman,
         mounts: Default::default(),
@@ -336,7 +340,7 @@ fn attempt(
     let entry = registry::find(&config.target.adapter)
         .ok_or_else(|| Failure::usage(registry::unknown(&config.target.adapter)))?;
     layers.refuse_foreign_options(entry)?;
-    if entry.kind == TargetKind::Adapter {
+    if entry.has_own_calls() {
         let path = Path::new(&config.target.adapter);
         let file = config::read_adapter(path)?;
         if !tested_adapters::is_noted(terminal.runs(), path, &file, config.workload.0) {

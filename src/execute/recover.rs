@@ -63,6 +63,20 @@ pub(super) async fn recover(
         let wrote = recovering.takes_writes(&mut *clients, calm, &mut recovered);
         failure = caught_async(wrote).await.and_then(|it| Ok(it?)).err();
     }
+    // The author of an adapter may not know yet that the server waits for an operator.
+    let is_stuck = !recovered.is_down && watch.so_far(|it| it.is_stuck()) == Some(true);
+    if failure.is_none()
+        && is_stuck
+        && recovering.blame
+        && !stop.is_stopped()
+        && crate::registry::is_adapter(&stage.config.target.adapter)
+    {
+        failure = recovering
+            .try_restart(&mut *clients)
+            .await
+            .err()
+            .map(Into::into);
+    }
     let until = watch.clock.now();
     let mut phases = Phases {
         workload,

@@ -2,21 +2,19 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::Path,
-    sync::Arc,
     time::Duration,
 };
 
-use control::{Cluster, Command, Error, Excuse, Node, Output, Remote, System};
+use control::{Cluster, Excuse, System};
 use nemesis::{Arrangement, Capabilities, Faults, Kind, Refusal, TimeRange, preflight};
 use subject::exit::Failure;
 
 use super::provision::{Provisioned, provision};
 use crate::{
-    config::{Config, LabChoice, NodeSource, Schedule},
+    config::{Config, Schedule},
     output::ui::Ui,
     process::current_exe::ourselves,
-    registry::{self, RegisteredTarget},
+    registry::RegisteredTarget,
 };
 
 /// Refuses a target whose excuses or caveats name a kind of fault that does not exist. They would silently never apply.
@@ -64,67 +62,7 @@ pub(crate) fn possible(
     Ok(looked)
 }
 
-/// Refuses what a run would refuse whatever its nodes answer. Nothing is created, and nothing is sent.
-pub(crate) fn foreseen(config: &Config) -> Result<(), Failure> {
-    let entry = registry::find(&config.target.adapter).filter(|it| it.needs_cluster());
-    let (Some(entry), NodeSource::Machines, Some(LabChoice::Nodes(count))) =
-        (entry, config.source, &config.cluster.lab)
-    else {
-        return Ok(());
-    };
-    // Links to loopback cannot be cut, so these are addresses for documentation (RFC 5737).
-    let nodes =
-        Vec::from_iter((1..=*count).map(|n| Node::new(format!("n{n}"), format!("192.0.2.{n}"))));
-    if let Some(service) = entry.service(&config.target.options, nodes.clone()) {
-        unserved(config, &service?)?;
-    }
-    let system = super::provision::system(entry, config, &nodes)?;
-    let remotes = nodes
-        .into_iter()
-        .map(|node| Arc::new(Unasked(node)) as Arc<dyn Remote>);
-    let cluster = Cluster::new(remotes.collect(), vec!["192.0.2.254".to_owned()]);
-    let mut faults = config.faults.clone();
-    faults.0.retain(|track| !track.optional);
-    // The real program would be read and packed for the nodes.
-    let mut refusals = preflight(&faults, &cluster, &*system, Path::new("/dev/null"))
-        .err()
-        .unwrap_or_default();
-    refusals.retain(|it| !it.why.contains(UNASKED));
-    match refusals.is_empty() {
-        true => Ok(()),
-        false => Err(unsupported(&*system, &refusals)),
-    }
-}
-
-/// A node that does not exist yet. Each of its answers is an error with the reason [`UNASKED`].
-struct Unasked(Node);
-
-const UNASKED: &str = "a dry run asks no node";
-
-impl Remote for Unasked {
-    fn node(&self) -> &Node {
-        &self.0
-    }
-
-    fn exec(&self, _: &Command) -> Result<Output, Error> {
-        let (node, address, reason) = (self.0.name.clone(), String::new(), UNASKED.to_owned());
-        Err(Error::Unreachable {
-            node,
-            address,
-            reason,
-        })
-    }
-
-    fn upload(&self, _: &[u8], to: &str, _: u32) -> Result<(), Error> {
-        self.exec(&Command::new([to])).map(drop)
-    }
-
-    fn download(&self, from: &str, _: &Path, _: u64) -> Result<u64, Error> {
-        self.exec(&Command::new([from])).map(|_| 0)
-    }
-}
-
-fn unsupported(system: &dyn System, refusals: &[Refusal]) -> Failure {
+pub(super) fn unsupported(system: &dyn System, refusals: &[Refusal]) -> Failure {
     let list: String = refusals.iter().map(|r| format!("\n  {r}")).collect();
     let name = system.name();
     Failure::usage(format!(

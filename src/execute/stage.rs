@@ -15,7 +15,7 @@ use subject::{
     Listener,
     clients::{AnyClients, Setup},
     exit::Failure,
-    health::{Entry, Terms},
+    health::{Entry, Remark, Terms},
     long::Sifted,
     record::{FAULTS, LEDGER},
 };
@@ -69,7 +69,7 @@ impl Stage {
         ui: &Arc<Ui>,
         stop: StopToken,
     ) -> Result<(Arc<Self>, Box<dyn AnyClients>), Failure> {
-        let (config, service, nodes) = (ready.config, ready.service, ready.cluster.nodes());
+        let (config, service, nodes) = (ready.config, ready.service, ready.cluster.members());
         let (counters, enough, sifted) = (Counters::new(), StopToken::new(), Sifted::default());
         let settle = settle(&config, &service);
         let asked = subject::named(config.workload.0)?.workload;
@@ -260,9 +260,13 @@ pub(super) fn watch(
         caveats: service.explanations().to_vec(),
         recovers_within: history::Nanos(settle(config, service).as_nanos() as u64),
         watched: watch.system.processes().is_some(),
-        nodes: cluster.nodes().len(),
+        nodes: cluster.members().len(),
         goes_on: config.schedule.goes_on(),
     }));
+    service
+        .warnings()
+        .iter()
+        .for_each(|it| watch.record(&Remark::Warning(it.clone())));
     watch
 }
 

@@ -216,7 +216,14 @@ fn start(
     let asked = asked.expect("the configuration names a workload that schism can run");
     ready.lacks = asked
         .driven
-        .prepare(&ready.service, &ready.settings, cluster.nodes())?;
+        .prepare(&ready.service, &ready.settings, cluster.members())?;
+    ready.later.learn(&mut ready.cluster, &mut ready.service)?;
+    super::provision::Later::tell(&ready.config, &ready.service, &mut ready.meta, ui);
+    let (cluster, system) = (&ready.cluster, ready.service.system());
+    ready
+        .meta
+        .nodes
+        .retain(|name| cluster.nodes().iter().any(|it| it.name == *name));
     if whereabouts::is_in_question(&ready.config) {
         whereabouts::begin(cluster, &**system)?;
     }

@@ -1,4 +1,4 @@
-//! Finds out what runs can do on a cluster, without starting the system. This needs a process of its own, like a run, because it
+//! Finds out what runs can do on a cluster. Only the server of a borrowed client is started. This needs a process of its own, like a run, because it
 //! may enter the network of a lab.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,7 +25,7 @@ use crate::{
 pub(crate) struct Survey {
     /// The exact versions for the options `version` and `upgrade_to`, if releases were fetched.
     pub(crate) releases: BTreeMap<String, String>,
-    /// The names of the nodes.
+    /// The names of the nodes that serve clients.
     pub(crate) nodes: Vec<String>,
     /// The kinds of fault that can be injected.
     pub(crate) faults: Vec<Kind>,
@@ -94,12 +94,17 @@ pub(crate) fn survey(mut order: Order, terminal: &Terminal) -> Result<Survey, Fa
     let config = &order.config;
     let entry = registry::find(&config.target.adapter)
         .ok_or_else(|| Failure::usage(registry::unknown(&config.target.adapter)))?;
+    let nodes = provision(entry, config, &ui)?;
+    let served = entry
+        .client()
+        .map(|_| super::audition::served(config, &nodes, &ui))
+        .transpose()?;
     let Provisioned {
         held,
         cluster,
         service,
         ..
-    } = provision(entry, config, &ui)?;
+    } = nodes;
     let (mut faults, mut refused) = (Vec::new(), BTreeMap::new());
     if let Some(why) = config.forbids_faults() {
         refused.extend(Kind::ALL.iter().map(|kind| (*kind, why.to_owned())));
@@ -115,13 +120,14 @@ pub(crate) fn survey(mut order: Order, terminal: &Terminal) -> Result<Survey, Fa
         (!version.is_empty()).then(|| (option.to_owned(), version.to_owned()))
     };
     let releases = ["version", "upgrade_to"].into_iter().filter_map(release);
-    let survey = Survey {
+    let mut survey = Survey {
         releases: releases.collect(),
-        nodes: Vec::from_iter(cluster.nodes().iter().map(|node| node.name.clone())),
+        nodes: Vec::from_iter(cluster.members().iter().map(|node| node.name.clone())),
         faults,
         refused,
         abilities: Abilities::of(&service, cluster.nodes()),
     };
+    survey.abilities.workloads = served.unwrap_or(survey.abilities.workloads);
     // The system must end before its nodes are removed.
     drop(service);
     drop(held);

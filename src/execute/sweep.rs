@@ -8,7 +8,10 @@ use reports::{Conclusion, number::count};
 use serde_yaml::{Mapping, Value};
 use subject::exit::Failure;
 
-use super::drive::{self, Concluded, Ready};
+use super::{
+    drive::{self, Concluded, Ready},
+    provision::Later,
+};
 use crate::{config::Sweep, output::ui::Ui, recorded::logs, registry};
 
 /// Returns all combinations of the values. The one with this number comes first, so that a bug does not always hide the same ones.
@@ -74,12 +77,7 @@ pub(super) fn run(first: &Ready, sweep: &Sweep, ui: &Arc<Ui>) -> Result<Conclude
         }
         let mut meta = first.meta.clone();
         meta.config = of_turn(&meta.config, options).expect("schism has written the configuration");
-        meta.caveats = service.caveats().to_vec();
-        let promise = config
-            .expect
-            .of(config.workload)
-            .or(service.promise(config.workload.0));
-        meta.expectation = promise.map_or(meta.expectation, str::to_owned);
+        Later::tell(&config, &service, &mut meta, ui);
         let ready = Ready {
             lacks: driven.prepare(&service, settings, cluster.nodes())?,
             config,
@@ -89,6 +87,7 @@ pub(super) fn run(first: &Ready, sweep: &Sweep, ui: &Arc<Ui>) -> Result<Conclude
             cluster: cluster.clone(),
             service,
             space: None,
+            later: Later::default(),
             capabilities: Capabilities::default(),
             deadman: DeadMan::none(),
             mounts: Default::default(),

@@ -207,7 +207,7 @@ impl Watch {
     /// Asks the nodes for digests until they are at the same position or `within` has passed, and returns the last answer. A
     /// difference counts only if it stays. A node that lags gets as long as one that does not serve, if it is to `blame`.
     fn digests(&self, within: Duration, blame: bool, stop: &StopToken) -> Option<Digests> {
-        let nodes = self.cluster.nodes();
+        let nodes = self.cluster.members();
         let replicas = self.system.replicas().filter(|_| nodes.len() > 1)?;
         let began = Instant::now();
         let (mut differed, mut rounds) = (None, 0);

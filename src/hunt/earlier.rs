@@ -54,13 +54,14 @@ impl Earlier {
             .iter()
             .filter(|it| (&it.hunt.system, &it.given) == (&now.hunt.system, &now.given))
         {
-            let is_over = |id: &Fingerprint| {
+            let is_over = |earlier: &Self| {
+                let id = &earlier.bug.id;
                 hunt.unseen
                     .iter()
-                    .any(|it| it.id == id.as_str() && it.tries > 0)
+                    .any(|it| it.id == id.as_str() && it.tries >= earlier.tries())
                     || hunt.bugs.iter().any(|it| it.also.contains(id))
             };
-            all.retain(|it| is_accepted(&it.bug.id) || !is_over(&it.bug.id));
+            all.retain(|it| is_accepted(&it.bug.id) || !is_over(it));
             let is_own = |it: &&Bug| {
                 it.standing == Standing::New && hunt.above(it).is_none() || is_accepted(&it.id)
             };

@@ -11,6 +11,7 @@
 
 mod deck;
 mod drive;
+mod dry;
 mod earlier;
 mod examine;
 mod leads;
@@ -25,6 +26,7 @@ mod tally;
 
 pub(crate) use self::{
     drive::{Terms, drive},
+    dry::dry_run,
     record::{find, merge, read_all},
     screen::too_wide,
 };

@@ -6,7 +6,8 @@ use std::{
 };
 
 use adapter::AdapterFile;
-use kit::Deployment;
+use kit::{ClientCertificate, Deployment, Servers, Service};
+use subject::exit::Failure;
 
 use super::{RegisteredTarget, TargetKind};
 
@@ -33,7 +34,13 @@ pub(super) fn entry(path: &Path) -> Option<&'static RegisteredTarget> {
         keys.extend(Deployment::OPTIONS.iter().map(|option| option.0));
     }
     keys.extend(file.timers().map(|_| kit::Timers::OPTION.0));
-    keys.push("at");
+    keys.extend(
+        &super::ATTACHED[..if file.client().is_some() {
+            super::ATTACHED.len()
+        } else {
+            1
+        }],
+    );
     let entry: &'static RegisteredTarget = Box::leak(Box::new(RegisteredTarget {
         kind: TargetKind::Adapter,
         name: &file.name,
@@ -51,4 +58,49 @@ pub(super) fn entry(path: &Path) -> Option<&'static RegisteredTarget> {
 pub(crate) fn is_declared(option: &str) -> bool {
     let declares = |file: &AdapterFile| file.options().contains_key(option);
     known().iter().any(|it| it.2.file.is_some_and(declares))
+}
+
+/// Returns the service of an adapter that names a `client`, for running servers.
+pub(super) fn attached(
+    file: AdapterFile,
+    mut servers: Servers,
+    certificate: Option<ClientCertificate>,
+) -> Result<Service, Failure> {
+    let client = file.client().expect("the file names a client");
+    let refused = |why: String| Failure::usage(format!("{}: client: {why}", file.name));
+    let original = super::find(&client.name).ok_or_else(|| refused(super::unknown(&client.name)))?;
+    let mut options = original.default_options();
+    for (key, value) in &client.options {
+        let name = key.as_str().unwrap_or_default();
+        if options.insert(key.clone(), value.clone()).is_none() {
+            return Err(refused(format!(
+                "{0} has no option `{name}`; `schism targets {0}` lists them",
+                client.name
+            )));
+        }
+        original
+            .check_option(name, value)
+            .map_err(|why| refused(format!("{name}: {why}")))?;
+    }
+    let login = &mut servers.login;
+    client
+        .password
+        .iter()
+        .for_each(|it| files::secrets::note(it));
+    login.user = login.user.take().or(client.user.clone());
+    login.password = login
+        .password
+        .take()
+        .or(client.password.as_ref().map(control::Password::new));
+    let at = servers.at.iter().map(|it| {
+        (
+            it.node.name.clone(),
+            adapter::Address {
+                host: it.node.address.clone(),
+                port: it.port,
+            },
+        )
+    });
+    let system = adapter::Attached::named(file.clone().into(), at);
+    Ok(file.adopt(original.attached(&options, servers, certificate)?, system))
 }

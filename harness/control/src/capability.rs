@@ -20,17 +20,20 @@ pub struct Cluster {
     /// Addresses of the nodes that only the user knows, by the name of the node.
     further_addresses: BTreeMap<String, Vec<IpAddr>>,
     boot: Duration,
+    /// The number of nodes that serve clients. They come first.
+    members: usize,
 }
 
 impl Cluster {
     /// Creates a cluster from one [`Remote`] for each node.
     pub fn new(remotes: Vec<Arc<dyn Remote>>, control_addresses: Vec<String>) -> Self {
-        let nodes = remotes.iter().map(|r| r.node().clone()).collect();
+        let nodes = Vec::from_iter(remotes.iter().map(|r| r.node().clone()));
         let remotes = remotes
             .into_iter()
             .map(|r| (r.node().name.clone(), r))
             .collect();
         Self {
+            members: nodes.len(),
             nodes,
             remotes,
             control_addresses,
@@ -68,6 +71,28 @@ impl Cluster {
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
     }
+    /// Returns the nodes that clients call. They are the first of the [`nodes`](Self::nodes).
+    pub fn members(&self) -> &[Node] {
+        &self.nodes[..self.members]
+    }
+
+    /// Says that only the first `count` nodes serve clients. The others are companions, such as sentinels, which faults strike too.
+    #[must_use]
+    pub fn with_members(mut self, count: usize) -> Self {
+        self.members = count.min(self.nodes.len());
+        self
+    }
+
+    /// Returns the cluster with its members, and with only these of its companions.
+    #[must_use]
+    pub fn with_companions(&self, is_kept: impl Fn(&Node) -> bool) -> Self {
+        let mut fewer = self.clone();
+        fewer
+            .nodes
+            .retain(|it| self.members().contains(it) || is_kept(it));
+        fewer
+    }
+
     /// Returns the connection to a node.
     ///
     /// # Panics

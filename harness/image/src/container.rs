@@ -22,7 +22,7 @@ pub struct Container {
     pub directory: Option<String>,
     /// The host name, in place of the node's.
     pub hostname: Option<String>,
-    /// The addresses of further host names.
+    /// The addresses of further host names, with spaces between those of one name.
     pub hosts: BTreeMap<String, String>,
     /// The node's data directory. Each volume is a folder in it.
     pub data: String,
@@ -77,6 +77,28 @@ impl Container {
         };
         all.filter(|it| it.len() > 1 && !is_covered(it))
             .map(|path| (path.clone(), folder(&path)))
+            .collect()
+    }
+
+    /// Returns its `/etc/hosts`, given that of the node. Its own name comes first, because that is what a reverse lookup finds.
+    pub fn hosts_file(&self, of_node: &str) -> String {
+        let mut all = Vec::from_iter(&self.hosts);
+        all.sort_by_key(|it| {
+            (
+                Some(it.0) != self.hostname.as_ref(),
+                it.1.contains(' '),
+                it.0.len(),
+            )
+        });
+        let own = all
+            .into_iter()
+            .flat_map(|(name, at)| at.split(' ').map(move |at| format!("{at} {name}\n")));
+        let is_free = |line: &&str| {
+            !line
+                .split_whitespace()
+                .any(|it| it != "localhost" && self.hosts.contains_key(it))
+        };
+        own.chain(of_node.lines().filter(is_free).map(|it| format!("{it}\n")))
             .collect()
     }
 

@@ -100,13 +100,23 @@ fn white_out(path: &Path, own: &BTreeSet<PathBuf>) -> io::Result<()> {
     }
 }
 
-/// A reader that sums what it reads.
-struct Summing<R>(R, Sha256);
+/// A reader that sums what it reads. It fills up the last block of an archive, which some tools leave short.
+struct Summing<R> {
+    from: R,
+    sum: Sha256,
+    within_block: usize,
+}
 
 impl<R: Read> Read for Summing<R> {
     fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
-        let size = self.0.read(to)?;
-        self.1.update(&to[..size]);
+        const BLOCK: usize = 512;
+        let mut size = self.from.read(to)?;
+        self.sum.update(&to[..size]);
+        if size == 0 {
+            size = to.len().min((BLOCK - self.within_block) % BLOCK);
+            to[..size].fill(0);
+        }
+        self.within_block = (self.within_block + size) % BLOCK;
         Ok(size)
     }
 }
@@ -119,7 +129,11 @@ pub(crate) fn apply(file: File, root: &Path) -> io::Result<String> {
         [0x28, 0xb5, 0x2f, 0xfd, ..] => Box::new(zstd::Decoder::with_buffer(file)?),
         _ => Box::new(file),
     };
-    let mut archive = tar::Archive::new(Summing(plain, Sha256::new()));
+    let mut archive = tar::Archive::new(Summing {
+        from: plain,
+        sum: Sha256::new(),
+        within_block: 0,
+    });
     archive.set_preserve_permissions(true);
     archive.set_preserve_ownerships(rustix::process::geteuid().is_root());
     let mut own = BTreeSet::new();
@@ -131,7 +145,7 @@ pub(crate) fn apply(file: File, root: &Path) -> io::Result<String> {
     }
     let mut rest = archive.into_inner();
     io::copy(&mut rest, &mut io::sink())?;
-    Ok(hex(rest.1))
+    Ok(hex(rest.sum))
 }
 
 fn place(

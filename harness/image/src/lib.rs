@@ -30,6 +30,10 @@ pub use self::{
 /// The folder of the unpacked images. Only root may enter it, because images have setuid programs. `harness/lab/src/root.rs` must use
 /// the same path.
 pub const CACHE: &str = "/var/cache/schism/images";
+/// The folder that all nodes of a lab share. A missing folder in it that a container binds begins as a volume does.
+pub const SHARED: &str = "/usr/lib/schism/shared";
+/// The profiles that AppArmor has loaded.
+const PROFILES: &str = "/sys/kernel/security/apparmor/profiles";
 /// The files of an image, in its folder.
 const ROOT: &str = "root";
 /// The configuration of an image, in its folder.
@@ -79,6 +83,10 @@ impl Image {
         let image = source::unpacked(cache, source, tell)
             .and_then(|folder| Self::at(folder, name.unwrap_or(source)));
         if let Ok(image) = &image {
+            image
+                .confinements(&fs::read_to_string(PROFILES).unwrap_or_default())
+                .iter()
+                .for_each(|it| tell(it));
             let variables = std::collections::BTreeMap::from_iter(image.environment());
             files::secrets::note_containers(&(
                 variables,
@@ -141,6 +149,35 @@ impl Image {
             return Err(Error::Refused(format!("the image {name} has no {server}")));
         }
         Ok(node::placement(self, folder, programs))
+    }
+
+    /// Returns the image's `Healthcheck`, as Docker writes it, or null.
+    pub fn health_check(&self) -> serde_json::Value {
+        let text = fs::read(self.folder.join(CONFIG)).unwrap_or_default();
+        let whole: serde_json::Value = serde_json::from_slice(&text).unwrap_or_default();
+        whole["config"]["Healthcheck"].clone()
+    }
+
+    /// Explains each of these profiles of AppArmor that attaches to the image's server by its path. An engine would use its own profile.
+    fn confinements(&self, profiles: &str) -> Vec<String> {
+        let programs = std::cell::LazyCell::new(|| programs::of(self, &[]).paths);
+        let enforced = profiles
+            .lines()
+            .filter_map(|it| it.strip_suffix(" (enforce)"));
+        let attached = enforced.filter(|name| {
+            programs
+                .iter()
+                .any(|it| it.0 == name || it.1 == Path::new(name))
+        });
+        let explain = |name: &str| {
+            let file = name.trim_start_matches('/').replace('/', ".");
+            format!(
+                "this machine's AppArmor profile {name} also confines that program of the image {}. If it fails with \
+                 “Permission denied”, unload the profile: apparmor_parser -R /etc/apparmor.d/{file}",
+                self.name
+            )
+        };
+        attached.map(explain).collect()
     }
 
     /// Returns the variables of the image, each with its value.

@@ -99,7 +99,8 @@ fn from_engine(cache: &Cache<'_>, source: &str) -> Option<Result<PathBuf, Error>
         let id = id_in(engine, source)?;
         Some(cache.or_else(&id, "unpacking", |scratch| {
             let file = scratch.join("saved.tar");
-            let save = [engine, "save", "--output", &file.to_string_lossy(), source];
+            // A name without a tag would stand for all its tags.
+            let save = [engine, "save", "--output", &file.to_string_lossy(), &id];
             run(COPYING, &save).map_err(|said| Error::Failed(said.unwrap_or_default()))?;
             Ok(file)
         }))

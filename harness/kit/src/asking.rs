@@ -4,6 +4,13 @@ use std::time::Duration;
 
 use control::Node;
 
+/// Returns the first error among the answers of [`ask_all`], with its node.
+pub fn first_failure<T>(answers: &[(Node, Result<T, String>)]) -> Option<String> {
+    answers
+        .iter()
+        .find_map(|(node, it)| Some(format!("{node}: {}", it.as_ref().err()?)))
+}
+
 /// Runs a future to its end and returns the result.
 pub fn block_on<T>(work: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread()

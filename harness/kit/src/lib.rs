@@ -82,7 +82,7 @@ mod tables;
 mod transactions;
 mod unique_ids;
 
-pub use asking::{ask_all, ask_first, block_on, examine_all, within};
+pub use asking::{ask_all, ask_first, block_on, examine_all, first_failure, within};
 pub use attached::{Attached, ExternalServers};
 pub use bank::Bank;
 pub use broadcast::Broadcast;

@@ -8,6 +8,7 @@ use std::{
     time::Duration,
 };
 
+use checkers::Cause;
 use control::{Node, System};
 use runner::{BoxFuture, Clients};
 use workloads::{Lacks, Workload};
@@ -31,6 +32,7 @@ pub struct Service {
     connects_within: Option<Duration>,
     failings: Failings,
     chosen: Chosen,
+    warnings: Vec<Cause>,
 }
 
 /// Opens the clients of a system that serves several workloads with one type of client. See [`Service::serves_with`].
@@ -115,6 +117,7 @@ impl Service {
             connects_within: None,
             failings: Failings::default(),
             chosen: Chosen::default(),
+            warnings: Vec::new(),
         }
     }
 
@@ -197,6 +200,42 @@ impl Service {
     #[must_use]
     pub fn with_caveat(self, caveat: impl Into<String>) -> Self {
         self.explaining(Caveat::new(caveat))
+    }
+
+    /// Says why the settings of the running servers could not be read, if there is a reason. Promises and caveats are then a guess.
+    #[must_use]
+    pub fn unaware(mut self, why: Option<String>) -> Self {
+        self.warnings.extend(why.map(|why| Cause {
+            code: "coverage/settings-unread".to_owned(),
+            text: format!("the servers' settings could not be read, so the promise and the caveats may not fit them: {why}"),
+            remedy: "let this user read the settings, or compare a finding with them yourself".to_owned(), }));
+        self
+    }
+
+    /// Adds what the reader of each report should know, although it changes no verdict.
+    pub fn warn(&mut self, what: Cause) {
+        self.warnings.push(what);
+    }
+
+    /// Returns what [`warn`](Self::warn) has added.
+    pub fn warnings(&self) -> &[Cause] {
+        &self.warnings
+    }
+
+    /// Removes all caveats.
+    #[must_use]
+    pub fn unexplained(mut self) -> Self {
+        (self.caveats, self.caveat_texts) = Default::default();
+        self
+    }
+
+    /// Takes the promises, caveats and warnings of a service that was made later for the same servers.
+    pub fn learn(&mut self, later: Self) {
+        for entry in self.entries.values_mut() {
+            entry.promise = later.promise(entry.workload);
+        }
+        (self.caveats, self.caveat_texts, self.warnings) =
+            (later.caveats, later.caveat_texts, later.warnings);
     }
 
     /// Gives clients this much time to connect. This is for clients that do more than open a connection before they are ready.

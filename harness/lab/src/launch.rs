@@ -69,7 +69,7 @@ pub(crate) fn parse(args: &[OsString]) -> Option<(Step, PathBuf, &[OsString])> {
 }
 
 /// Creates new namespaces and moves the calling process into them. A new PID namespace is the exception: the caller stays outside,
-/// and its next child enters the namespace. Only launchers call this function, and a launcher has a single thread.
+/// and its next child enters the namespace.
 pub(crate) fn leave(flags: UnshareFlags) -> io::Result<()> {
     assert!(
         !flags.contains(UnshareFlags::FILES),

@@ -45,6 +45,8 @@ const PROGRAM: &str = "usr/lib/schism/schism";
 /// `schism-image` must use the same paths.
 const LAYERS: &str = "usr/lib/schism/layers";
 const IMAGES: &str = "var/cache/schism/images";
+/// A folder that all nodes share.
+const SHARED: &str = "usr/lib/schism/shared";
 /// The upper folder of the node's overlay. It shows where a server writes, and lets that be taken back.
 const CHANGES: &str = "usr/lib/schism/changes";
 /// The files in `/proc` that would give a node access to the host's kernel. On a node, `/dev/null` is mounted over each of them.
@@ -63,7 +65,8 @@ pub(crate) fn assemble(
     devices(&root)?;
     program(&root)?;
     images(&root, &disk)?;
-    changes(&root, &disk)?;
+    show(&root, CHANGES, &disk.join("upper"))?;
+    show(&root, SHARED, &disk.with_file_name("shared"))?;
     tmpfs(&root.join("run"), c"mode=755")?;
     // Hide the data of this lab and of other labs on the host.
     for hidden in [
@@ -234,13 +237,16 @@ fn images(root: &Path, disk: &Path) -> Result<(), LabError> {
     }
 }
 
-fn changes(root: &Path, disk: &Path) -> Result<(), LabError> {
-    let here = root.join(CHANGES);
+/// Mounts a folder of the lab at a path of the node.
+fn show(root: &Path, path: &str, from: &Path) -> Result<(), LabError> {
+    let here = root.join(path);
     if may_lead_out(root, &here) {
         return Ok(());
     }
-    fs::create_dir_all(&here).map_err(LabError::io("creating", &here))?;
-    bind(&disk.join("upper"), &here)
+    for made in [from, &here] {
+        fs::create_dir_all(made).map_err(LabError::io("creating", made))?;
+    }
+    bind(from, &here)
 }
 
 /// Returns whether a path in the overlay has a symbolic link, which could lead out of the overlay.

@@ -210,6 +210,16 @@ pub trait Driven: Send + Sync {
         settings: &Settings,
         nodes: &[Node],
     ) -> Result<Lacks, Failure>;
+    /// Prepares like [`prepare`](Self::prepare), but may give up after this time.
+    fn prepare_within(
+        &self,
+        service: &Service,
+        settings: &Settings,
+        nodes: &[Node],
+        _time: Duration,
+    ) -> Result<Lacks, Failure> {
+        self.prepare(service, settings, nodes)
+    }
     /// Creates the clients.
     fn open(&self, setup: Setup<'_>) -> Result<Box<dyn AnyClients>, Failure>;
 }
@@ -253,6 +263,16 @@ impl<W: Workload> Driven for Of<W> {
         settings: &Settings,
         nodes: &[Node],
     ) -> Result<Lacks, Failure> {
+        self.prepare_within(service, settings, nodes, PREPARING)
+    }
+
+    fn prepare_within(
+        &self,
+        service: &Service,
+        settings: &Settings,
+        nodes: &[Node],
+        time: Duration,
+    ) -> Result<Lacks, Failure> {
         let factory = service
             .client_factory::<W>()
             .ok_or_else(|| unserved::<W>(service))?;
@@ -274,8 +294,8 @@ impl<W: Workload> Driven for Of<W> {
         };
         // If the workload needs background work, such as jobs, starting that work may take as long as recovering from a fault.
         let within = match W::AT_WORK {
-            Some(_) => PREPARING.max(service.failings().recovers_within),
-            None => PREPARING,
+            Some(_) => time.max(service.failings().recovers_within),
+            None => time,
         };
         let prepared = runtime.block_on(async { tokio::time::timeout(within, trying).await });
         if prepared.is_ok() {

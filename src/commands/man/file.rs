@@ -54,6 +54,14 @@ const WITHOUT_DEFAULT: &[(&str, &str)] = &[
          their images run in the lab instead",
     ),
     (
+        "cluster.members",
+        "in a lab, the services of that file that clients call, each as NAME or NAME:PORT; by default, schism chooses them",
+    ),
+    (
+        "cluster.companions",
+        "further services of it that faults strike, besides those that schism finds",
+    ),
+    (
         "cluster.engine_host",
         "host of the containers and of their Compose file, as [USER@]HOST[:PORT]; schism logs in over SSH",
     ),

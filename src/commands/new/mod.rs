@@ -29,10 +29,16 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     if let Some(language) = args.model {
         return programs::model(named, language, terminal);
     }
+    let client = adapter::CLIENTS
+        .into_iter()
+        .find(|it| args.client.as_deref() == Some(it.0));
     let at: Address = match (&args.http, &args.at) {
         (Some(url), _) => read("--http", url)?,
         (None, Some(at)) => read("--at", at)?,
-        (None, None) => read("--at", "localhost:7000")?,
+        (None, None) => read(
+            "--at",
+            &format!("localhost:{}", client.map_or(7000, |it| it.1)),
+        )?,
     };
     let folder = Path::new(named);
     let name = folder
@@ -51,7 +57,9 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     };
     // With neither `--http` nor `--stdio`, a program is created for the user to fill in.
     let program = match (workload, &args.http, &args.stdio) {
-        (Some(workload), None, None) => Some((format!("{name}.py"), program(workload))),
+        (Some(workload), None, None) if client.is_none() => {
+            Some((format!("{name}.py"), program(workload)))
+        }
         _ => None,
     };
     let how = match (&program, &args.stdio, workload) {
@@ -62,6 +70,7 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
         }
         (None, None, _) => format!("{OPS}{OUTCOMES}"),
     };
+    let how = client.map_or(how, |(it, _)| format!("client: {it}    # or {{ name: {it}, user: …, password: … }}, with options of `schism targets {it}`\n"));
     // The created program uses SQLite, which has no server. So the port is commented out, unless schism is to start a server.
     let served = program.is_none() || args.launch.is_some() || args.compose.is_some();
     let unless_served = if served { "" } else { "# " };
@@ -127,6 +136,7 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     let asks = program.as_ref().map_or(&file, |(file, _)| file);
     let at = match served && args.launch.is_none() {
         true => format!(" --at {at}"),
+        false if client.is_some() => " --lab 1    (as root)".to_owned(),
         false => String::new(),
     };
     let sudo = match args.launch.is_some() || args.compose.is_some() {

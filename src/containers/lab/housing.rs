@@ -1,229 +1,252 @@
-//! Runs the members of a Compose file as daemons, one on each node of a lab.
+//! Makes each container of a Compose file the daemon of a node.
 
-use std::{collections::BTreeMap, io, net::TcpStream, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, Mutex, PoisonError},
+};
 
 use adapter::Address;
+use checkers::Cause;
 use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Processes, Remote, RemoteExt as _,
 };
-use image::Container;
+use image::{Container, Image, SHARED};
 use kit::{Deployment, Release, Software};
 use subject::exit::Failure;
 
-use super::{Member, Members};
+use super::{
+    Part, Project, Role,
+    mounts::{self, HOME},
+    network::{self, Network},
+    service::HealthCheck,
+    up::{self, Seen},
+};
 use crate::cluster::housed::Housing;
 
-const HOME: &str = "/var/lib/schism-compose";
-const SET_UP_HOME: &str = "/var/lib/schism-compose-set-up";
-const LOG: &str = "/var/log/schism-compose.log";
+pub(super) const LOG: &str = "/var/log/schism-compose.log";
 static SERVER: Software = Software {
     name: "compose",
     ..Software::USUAL
 };
-static SET_UP: Software = Software {
-    name: "compose-set-up",
-    ..Software::USUAL
-};
-/// The time for all servers to listen, and for each container that prepares them to succeed.
-const PATIENCE: Duration = Duration::from_secs(90);
-/// The most bytes that are copied for the mounts of one container.
-const MOST: u64 = 256 << 20;
-/// Unpacks the archive `$1` in the folder `$2`. The files must survive a power failure, and FUSE never hears of `sync -f`.
-const UNPACK: &str = r#"mkdir -p "$2" && tar --numeric-owner -xpf "$1" -C "$2" && rm "$1" && find "$2" \( -type f -o -type d \) -exec sync {} +"#;
-/// Runs a command until it succeeds, for `$1` seconds at most, and then prints the end of its output.
-const RETRY: &str = r#"
-end=$(($(date +%s) + $1))
+/// Unpacks the archive `$1`.
+const UNPACK: &str = r#"umask 022 && tar --numeric-owner -xpf "$1" -C / && rm "$1""#;
+/// Copies each second argument to the one before it, and syncs the home `$1`. FUSE never hears of `sync -f`.
+const TAKE: &str = r#"
+set -e
+home=$1
 shift
-until said=$(timeout -k 1 $((end - $(date +%s) + 1)) "$@" 2>&1 </dev/null); do
-  [ "$(date +%s)" -lt $end ] || { printf '%s\n' "$said" | tail -n 5 >&2; exit 1; }
-  sleep 0.5
-done
+while [ $# -gt 0 ]; do mkdir -p "${1%/*}"; [ -e "$2" ] || mkdir -p "$2"; cp -a "$2" "$1"; shift 2; done
+mkdir -p "$home" && find "$home" \( -type f -o -type d \) -exec sync {} +
 "#;
+/// The file that exists while a node has its network. A reboot removes both.
+const WIRED: &str = "/run/schism-compose.wired";
 
 /// A container on its node.
-struct Placed {
-    member: Member,
-    node: Node,
+pub(super) struct Placed {
+    pub(super) part: Part,
+    pub(super) node: Node,
+    image: Image,
     release: Release,
     container: Container,
-    home: &'static str,
+    /// The script that prepares the node's network, if any is needed.
+    network: String,
 }
 
-/// The members of a Compose file on the nodes of a lab.
+/// The containers of a Compose file on the nodes of a lab.
 pub(crate) struct Composed {
-    servers: Vec<Placed>,
-    set_up: Vec<Placed>,
+    pub(super) all: Vec<Placed>,
+    /// The nodes of all containers. A run knows only those of members and companions.
+    lab: Cluster,
+    lost: Option<String>,
+    seen: Mutex<Vec<Seen>>,
+    /// Two containers must not fill one shared volume at once.
+    creating: Mutex<()>,
 }
 
-impl Members {
-    /// Gives each member a node.
-    pub(crate) fn on(self, nodes: &[Node]) -> Result<Composed, Failure> {
-        if nodes.len() != self.servers.len() {
-            let (nodes, members) = (nodes.len(), self.servers.len());
+impl Project {
+    /// Gives each container a node. The images must have been fetched. Nothing is sent yet.
+    pub(crate) fn on(self, lab: &Cluster) -> Result<Composed, Failure> {
+        let Some(nodes) = lab.nodes().get(..self.parts.len()) else {
+            let (nodes, parts) = (lab.nodes().len(), self.parts.len());
             return Err(Failure::usage(format!(
-                "the lab has {nodes} nodes, and the Compose file {members} members"
+                "the lab has {nodes} nodes, and the Compose file {parts} containers, each of which needs one"
             )));
-        }
-        let mut hosts = BTreeMap::new();
-        for (member, node) in self
-            .servers
-            .iter()
-            .zip(nodes)
-            .chain(self.set_up.iter().map(|it| (it, &nodes[0])))
-        {
-            for name in member.service.host_names() {
-                hosts.entry(name).or_insert(node.address.clone());
-            }
-        }
-        let place =
-            |member: Member, node: &Node, (software, home): (&'static Software, &'static str)| {
-                let (mut container, mut chosen) =
-                    (member.carried.container.clone(), Deployment::default());
-                container.hosts.extend(hosts.clone());
-                container.hosts.extend(
-                    container
-                        .hostname
-                        .clone()
-                        .map(|own| (own, node.address.clone())),
-                );
-                container.data = format!("{home}/data");
-                let binds = (1..).zip(&member.carried.bound);
-                container.binds = binds
-                    .map(|(n, it)| (it.to.clone(), format!("{home}/{}", copy(n, it.is_writable))))
-                    .collect();
-                chosen.image.clone_from(&member.source);
-                Ok(Placed {
-                    release: Release::new(software, chosen)
-                        .map_err(Failure::usage)?
-                        .by_entry_point(),
-                    node: node.clone(),
-                    member,
-                    container,
-                    home,
-                })
-            };
-        let servers = self
-            .servers
-            .into_iter()
-            .zip(nodes)
-            .map(|(it, node)| place(it, node, (&SERVER, HOME)));
-        let set_up = self
-            .set_up
-            .into_iter()
-            .map(|it| place(it, &nodes[0], (&SET_UP, SET_UP_HOME)));
+        };
+        let network = Network {
+            all: self.parts.iter().zip(nodes).collect(),
+            clients: &lab.control_addresses[0],
+        };
+        let wired = Vec::from_iter(
+            network
+                .all
+                .iter()
+                .map(|it| (it.1.clone(), network.container(*it), network.of_node(*it))),
+        );
+        let place = |(part, (node, container, network)): (Part, _)| {
+            let (mut chosen, image) = (
+                Deployment::default(),
+                part.image.clone().expect("it was fetched"),
+            );
+            chosen.image = image.0;
+            let release = Release::new(&SERVER, chosen)
+                .map_err(Failure::usage)?
+                .by_entry_point();
+            Ok(Placed {
+                part,
+                node,
+                image: image.1,
+                release,
+                container,
+                network,
+            })
+        };
         Ok(Composed {
-            servers: servers.collect::<Result<_, Failure>>()?,
-            set_up: set_up.collect::<Result<_, Failure>>()?,
+            lab: lab
+                .clone()
+                .with_members(self.sizes()[0].into())
+                .with_companions(|it| nodes.contains(it)),
+            lost: self.lost(),
+            all: self
+                .parts
+                .into_iter()
+                .zip(wired)
+                .map(place)
+                .collect::<Result<_, Failure>>()?,
+            seen: Mutex::default(),
+            creating: Mutex::default(),
         })
     }
 }
 
-/// Returns the path of the copy of a mount, within the home. A folder that the server may write is data.
-fn copy(number: usize, is_writable: bool) -> String {
-    format!(
-        "{}/mount-{number}",
-        if is_writable { "data" } else { "files" }
-    )
-}
-
 impl Placed {
-    /// Returns the cluster that has only this node.
-    fn alone(&self, cluster: &Cluster) -> Cluster {
-        Cluster::new(
-            vec![Arc::clone(cluster.remote(&self.node.name))],
-            Vec::new(),
-        )
-    }
-
-    fn error(&self, what: &str, reason: String) -> Error {
+    pub(super) fn error(&self, what: &str, reason: String) -> Error {
         Error::Io {
             node: self.node.name.clone(),
-            what: format!("{} {what}", self.member.service.name),
+            what: format!("{} {what}", self.part.service.label()),
             reason,
         }
     }
 
-    /// Gives the node the image, copies of what is mounted, and the volumes.
-    fn create(&self, cluster: &Cluster, remote: &dyn Remote) -> Result<(), Error> {
-        self.release.prepare(&self.alone(cluster))?;
-        if !self.member.carried.bound.is_empty() {
-            let archive = self
-                .pack()
-                .map_err(|e| self.error("mounts what cannot be copied", e.to_string()))?;
-            let file = format!("{}.tar", self.home);
-            remote.upload(&archive, &file, 0o600)?;
-            remote.run(&Command::script(UNPACK, [file.as_str(), self.home]).root())?;
-        }
-        let (words, input) = self.container.create_privately();
-        let create = self.release.script(r#"exec "$@""#, words).root();
-        remote.run(&create.stdin(input)).map(drop)
+    /// Returns the command that makes a health check in the container.
+    pub(super) fn checking(&self, check: &HealthCheck) -> Command {
+        let words = [
+            check.timeout.as_secs_f64().to_string(),
+            "in-image".to_owned(),
+        ]
+        .into_iter()
+        .chain(check.argv.clone());
+        let command = self
+            .release
+            .script(r#"exec timeout -k 1 "$@" </dev/null"#, words)
+            .root();
+        command.deadline(check.timeout + std::time::Duration::from_secs(30))
     }
 
-    fn pack(&self) -> io::Result<Vec<u8>> {
-        /// A buffer that refuses more than [`MOST`] bytes.
-        struct Limited(Vec<u8>);
-        impl io::Write for Limited {
-            fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-                match self.0.len() as u64 > MOST {
-                    true => Err(io::Error::other(format!(
-                        "more than {} MB; empty it, or use a named volume",
-                        MOST >> 20
-                    ))),
-                    false => self.0.write(bytes),
-                }
-            }
-            fn flush(&mut self) -> io::Result<()> {
-                Ok(())
+    /// Returns the words that run a program once the node has its network.
+    fn wired(&self, argv: Vec<String>) -> Vec<String> {
+        match self.network.is_empty() {
+            true => argv,
+            false => {
+                Command::script(
+                    &format!(
+                        "[ -e {WIRED} ] || ({}touch {WIRED})\n[ -e {WIRED} ] && exec \"$@\"",
+                        self.network
+                    ),
+                    argv,
+                )
+                .argv
             }
         }
-        let mut archive = tar::Builder::new(Limited(Vec::new()));
-        archive.follow_symlinks(false);
-        archive.sparse(false);
-        for (number, bound) in (1..).zip(&self.member.carried.bound) {
-            let (name, from) = (copy(number, bound.is_writable), bound.from.canonicalize()?);
-            let added = match from.is_dir() {
-                true => archive.append_dir_all(name, &from),
-                false => archive.append_path_with_name(&from, name),
-            };
-            added.map_err(|e| io::Error::other(format!("{}: {e}", from.display())))?;
-        }
-        Ok(archive.into_inner()?.0)
     }
 }
 
 impl Composed {
-    /// Returns where clients reach each server.
+    /// Returns the members and the companions.
+    pub(crate) fn cluster(&self) -> Cluster {
+        self.lab
+            .with_companions(|it| self.of(it).part.role == Role::Companion)
+    }
+
+    /// Returns where clients reach each member.
     pub(crate) fn addresses(&self) -> Vec<Address> {
-        let at = |it: &Placed| Address {
-            host: it.node.address.clone(),
-            port: it.member.port,
+        let at = |it: &Node| Address {
+            host: it.address.clone(),
+            port: self.of(it).part.port,
         };
-        self.servers.iter().map(at).collect()
+        self.lab.members().iter().map(at).collect()
+    }
+
+    /// Gives the nodes their addresses, which faults must know, and leads the clients to them.
+    pub(crate) fn wire(&self) -> Result<(), Failure> {
+        for it in self.all.iter().filter(|it| !it.network.is_empty()) {
+            self.remote(it)
+                .run(&Command::script(&it.network, [""; 0]).root())?;
+        }
+        Network {
+            all: self.all.iter().map(|it| (&it.part, &it.node)).collect(),
+            clients: &self.lab.control_addresses[0],
+        }
+        .admit_clients()
     }
 
     fn of(&self, node: &Node) -> &Placed {
-        let found = self.servers.iter().find(|it| it.node.name == node.name);
-        found.expect("a node of this system")
+        self.all
+            .iter()
+            .find(|it| it.node.name == node.name)
+            .expect("a node of this system")
     }
 
-    fn await_ports(&self, cluster: &Cluster) -> Result<(), Error> {
-        let listens =
-            |it: &Placed| match TcpStream::connect((it.node.address.as_str(), it.member.port)) {
-                Ok(_) => Ok(()),
-                Err(e) => Err((
-                    it.node.clone(),
-                    format!("port {}: {e}", it.member.port).into(),
-                )),
-            };
-        let runs = || kit::all_run(cluster, self, cluster.nodes());
-        let waited = kit::check_health(
-            "the Compose file's member",
-            LOG,
-            PATIENCE,
-            || self.servers.iter().try_for_each(listens),
-            runs,
+    pub(super) fn remote(&self, of: &Placed) -> &Arc<dyn Remote> {
+        self.lab.remote(&of.node.name)
+    }
+
+    /// Copies what a container mounts to its node: either what it shares, or the rest.
+    fn send(&self, to: &Placed, is_shared: bool) -> Result<(), Error> {
+        let copies = Vec::from_iter(
+            to.part
+                .supply
+                .copies
+                .iter()
+                .filter(|it| it.0.starts_with(SHARED) == is_shared),
         );
-        waited.map_err(control::Illness::into_error)
+        if !copies.is_empty() {
+            let archive = mounts::pack(&copies)
+                .map_err(|e| to.error("mounts what cannot be copied", e.to_string()))?;
+            let file = format!("{HOME}.tar");
+            self.remote(to).upload(&archive, &file, 0o600)?;
+            self.remote(to)
+                .run(&Command::script(UNPACK, [file]).root())?;
+        }
+        Ok(())
+    }
+
+    /// Gives a node the image, copies of what is mounted, and the volumes.
+    pub(super) fn create(&self, it: &Placed) -> Result<(), Error> {
+        let remote = self.remote(it);
+        it.release
+            .prepare(&Cluster::new(vec![Arc::clone(remote)], Vec::new()))?;
+        self.send(it, false)?;
+        let taken = it
+            .part
+            .supply
+            .taken
+            .iter()
+            .flat_map(|it| [it.0.as_str(), &it.1]);
+        remote.run(&Command::script(TAKE, [HOME].into_iter().chain(taken)).root())?;
+        let _alone = it
+            .container
+            .binds
+            .values()
+            .any(|it| it.starts_with(SHARED))
+            .then(|| self.creating.lock());
+        let (words, input) = it.container.create_privately();
+        remote
+            .run(&it.release.script(r#"exec "$@""#, words).root().stdin(input))
+            .map(drop)
+    }
+
+    fn seen(&self) -> std::sync::MutexGuard<'_, Vec<Seen>> {
+        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -234,59 +257,63 @@ impl Housing for Composed {
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         self.leave(cluster)?;
-        cluster.on_all(cluster.nodes(), |node, remote| {
-            self.of(node).create(cluster, remote)
-        })?;
-        cluster.on_all(cluster.nodes(), |node, remote| {
-            remote.run(&self.daemon(node).start())
-        })?;
-        self.await_ports(cluster)?;
-        for step in &self.set_up {
-            let remote = &**cluster.remote(&step.node.name);
-            step.create(cluster, remote)?;
-            let words =
-                std::iter::once(PATIENCE.as_secs().to_string()).chain(Container::start_created());
-            let ran = remote.exec(
-                &step
-                    .release
-                    .script(RETRY, words)
-                    .root()
-                    .deadline(PATIENCE * 2),
-            )?;
-            step.release.clear(&step.alone(cluster))?;
-            remote.run(&Command::new(["rm", "-rf", step.home]).root())?;
-            if !ran.success() {
-                return Err(step.error(
-                    &format!("did not succeed within {PATIENCE:?}"),
-                    ran.complaint(),
-                ));
-            }
-        }
+        self.all.iter().try_for_each(|it| self.send(it, true))?;
+        *self.seen() = up::up(self)?;
         Ok(())
     }
 
-    fn leave(&self, cluster: &Cluster) -> Result<(), Error> {
-        kit::clear(cluster, self, cluster.nodes())?;
-        self.servers[0].release.clear(cluster)
+    fn leave(&self, _: &Cluster) -> Result<(), Error> {
+        kit::clear(&self.lab, self, self.lab.nodes())?;
+        for it in self.all.iter().filter(|it| !it.network.is_empty()) {
+            self.remote(it).run(
+                &Command::script(&format!("{}rm -f {WIRED}", network::RESET), [""; 0]).root(),
+            )?;
+        }
+        self.remote(&self.all[0])
+            .run(&Command::script(r#"rm -rf "$1"/volume-*"#, [SHARED]).root())?;
+        self.all[0].release.clear(&self.lab)
+    }
+
+    fn is_done(&self, node: &Node) -> bool {
+        self.all
+            .iter()
+            .zip(&*self.seen())
+            .any(|(it, seen)| it.node == *node && seen.is_done)
+    }
+
+    fn warnings(&self) -> Vec<Cause> {
+        let warning = |text: &String| Cause {
+            code: "coverage/compose".to_owned(),
+            text: files::secrets::quoted(text).into_owned(),
+            remedy: "see whether the system depends on this".to_owned(),
+        };
+        self.lost
+            .iter()
+            .chain(self.seen().iter().flat_map(|it| &it.trouble))
+            .map(warning)
+            .collect()
     }
 
     fn images(&self) -> Option<String> {
-        let mut all = Vec::from_iter(
-            self.servers
+        let all = BTreeSet::from_iter(
+            self.lab
+                .members()
                 .iter()
-                .map(|it| format!("(image {})", it.member.image)),
+                .map(|it| format!("(image {})", self.of(it).image)),
         );
-        all.sort();
-        all.dedup();
-        Some(all.join(" "))
+        Some(Vec::from_iter(all).join(" "))
     }
 
     fn data_files(&self) -> Option<&dyn DataFiles> {
         let has_data = |it: &Placed| {
-            !it.container.all_volumes(&it.member.image).is_empty()
-                || it.member.carried.bound.iter().any(|it| it.is_writable)
+            !it.container.all_volumes(&it.image).is_empty()
+                || it.part.carried.mounts.iter().any(|it| it.is_writable)
         };
-        self.servers.iter().all(has_data).then_some(self as _)
+        self.lab
+            .members()
+            .iter()
+            .all(|it| has_data(self.of(it)))
+            .then_some(self as _)
     }
 
     fn log(&self, _: &Node) -> Option<(String, Option<Command>)> {
@@ -300,8 +327,9 @@ impl Housing for Composed {
 
 impl Daemons for Composed {
     fn daemon(&self, node: &Node) -> Daemon {
+        let own = self.of(node);
         Daemon {
-            argv: self.of(node).release.daemon(Container::start_created()),
+            argv: own.release.daemon(own.wired(Container::start_created())),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: "/run/schism-compose.pid".to_owned(),
@@ -309,8 +337,9 @@ impl Daemons for Composed {
     }
 
     fn ends_by(&self) -> &str {
-        let first = &self.servers[0].member;
+        let first = &self.all[0];
         first
+            .part
             .service
             .stop_signal()
             .or(first.image.stop_signal())

@@ -2,44 +2,22 @@
 //! of Compose prints the short forms of volumes and ports, and version 2 the long ones.
 
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::BTreeMap,
+    net::Ipv4Addr,
     path::{Path, PathBuf},
+    time::Duration,
 };
 
-use files::secrets::{self, spot};
 use image::Container;
 use serde_json::{Value, json};
 
+use super::mounts::{Mount, Source};
 use crate::containers::inspect::Found;
 
 /// The keys that are carried over, and those that mean nothing in a lab.
-const KNOWN: [&str; 25] = [
-    "build",
-    "command",
-    "configs",
-    "container_name",
-    "depends_on",
-    "deploy",
-    "entrypoint",
-    "environment",
-    "expose",
-    "extra_hosts",
-    "hostname",
-    "image",
-    "labels",
-    "networks",
-    "ports",
-    "profiles",
-    "pull_policy",
-    "scale",
-    "secrets",
-    "stop_signal",
-    "tmpfs",
-    "user",
-    "volumes",
-    "working_dir",
-    "platform",
-];
+const KNOWN: &str = "build command configs container_name depends_on deploy domainname entrypoint environment expose extra_hosts \
+    healthcheck hostname image init labels links logging networks platform ports profiles pull_policy restart scale secrets stdin_open \
+    stop_signal tmpfs tty user volumes working_dir";
 
 /// One container of a service.
 #[derive(Debug, Clone)]
@@ -47,51 +25,34 @@ pub(super) struct Service {
     pub(super) name: String,
     /// Which of the service's replicas this is, from 1.
     pub(super) number: u64,
+    pub(super) has_replicas: bool,
+    /// The name of the Compose project.
+    pub(super) project: String,
     said: Value,
 }
 
-/// A file or folder of this machine that a service mounts.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Bound {
-    pub(super) from: PathBuf,
-    pub(super) to: String,
-    pub(super) is_writable: bool,
+/// What a container waits for before it starts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Condition {
+    Started,
+    Healthy,
+    Completed,
 }
 
-impl Bound {
-    /// Notes the secrets in a mounted file, or in the files of a mounted folder, such as the SQL that sets a server up.
-    pub(super) fn note_secrets(&self) {
-        /// The size in bytes above which a file is taken for data.
-        const LARGEST: u64 = 1 << 20;
-        /// The number of files and folders that are looked at, the outermost first.
-        const MOST: usize = 1000;
-        let mut left = VecDeque::from([(self.from.clone(), PathBuf::from(&self.to))]);
-        for _ in 0..MOST {
-            let Some((from, to)) = left.pop_front() else {
-                break;
-            };
-            let within = std::fs::read_dir(&from).into_iter().flatten().flatten();
-            left.extend(within.map(|it| (it.path(), to.join(it.file_name()))));
-            if from
-                .metadata()
-                .is_ok_and(|it| it.is_file() && it.len() <= LARGEST)
-                && let Ok(bytes) = std::fs::read(&from)
-                && !bytes.contains(&0)
-            {
-                let found = spot::in_mounted(&to, &String::from_utf8_lossy(&bytes));
-                found.iter().for_each(|it| secrets::note(it));
-            }
-        }
-    }
+/// A command that tells whether a container is healthy.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct HealthCheck {
+    pub(super) argv: Vec<String>,
+    pub(super) timeout: Duration,
+    /// The time after which an engine would call the container unhealthy.
+    pub(super) patience: Duration,
 }
 
 /// What a lab makes of a service.
 #[derive(Debug, Default)]
 pub(super) struct Carried {
     pub(super) container: Container,
-    pub(super) bound: Vec<Bound>,
-    /// The names of its named volumes.
-    pub(super) named: Vec<String>,
+    pub(super) mounts: Vec<Mount>,
     /// What is not carried over.
     pub(super) lost: Vec<String>,
 }
@@ -140,20 +101,68 @@ fn words(value: &Value) -> Option<Vec<String>> {
     }
 }
 
+fn keys(value: &Value) -> impl Iterator<Item = &String> {
+    value.as_object().into_iter().flat_map(|it| it.keys())
+}
+
+/// Reads a duration such as `1m30s`, or a number of nanoseconds. Zero stands for the default.
+fn duration(value: &Value) -> Option<Duration> {
+    let part = regex::Regex::new(r"([\d.]+)(us|ms|s|m|h)").expect("the pattern is valid");
+    let seconds = |it: regex::Captures<'_>| {
+        let units = [
+            ("us", 1e-6),
+            ("ms", 1e-3),
+            ("s", 1.0),
+            ("m", 60.0),
+            ("h", 3600.0),
+        ];
+        Some(it[1].parse::<f64>().ok()? * units.iter().find(|unit| unit.0 == &it[2])?.1)
+    };
+    let seconds = value
+        .as_f64()
+        .map(|it| it / 1e9)
+        .or_else(|| part.captures_iter(value.as_str()?).map(seconds).sum())?;
+    Duration::try_from_secs_f64(seconds.min(3600.0))
+        .ok()
+        .filter(|it| !it.is_zero())
+}
+
+/// Reads a port such as `7000`, or a range such as `7000-7005`.
+fn range(text: &str) -> Vec<u16> {
+    let (first, last) = text.split_once('-').unwrap_or((text, text));
+    first
+        .parse()
+        .ok()
+        .zip(last.parse().ok())
+        .map_or(Vec::new(), |(first, last): (u16, u16)| {
+            (first..=last).collect()
+        })
+}
+
 impl Service {
-    /// Returns all containers of a file, in the order of their names.
-    pub(super) fn all(file: &Value) -> Vec<Self> {
+    /// Returns all containers of a file, in the order of their names. `profiles` are the active ones.
+    pub(super) fn all(file: &Value, project: &str, profiles: &[&str]) -> Vec<Self> {
         let services = file["services"].as_object().into_iter().flatten();
-        let each = services.flat_map(|(name, said)| {
-            let count = said["deploy"]["replicas"]
-                .as_u64()
-                .or(said["scale"].as_u64());
-            (1..=count.unwrap_or(1).min(u8::MAX.into())).map(|number| Self {
-                name: name.clone(),
-                number,
-                said: said.clone(),
-            })
-        });
+        let is_active = |own: Vec<String>| {
+            own.is_empty()
+                || profiles
+                    .iter()
+                    .any(|it| *it == "*" || own.iter().any(|own| own == it))
+        };
+        let each = services
+            .filter(|it| is_active(texts(&it.1["profiles"])))
+            .flat_map(|(name, said)| {
+                let count = said["deploy"]["replicas"]
+                    .as_u64()
+                    .or(said["scale"].as_u64());
+                (1..=count.unwrap_or(1).min(u8::MAX.into())).map(move |number| Self {
+                    has_replicas: count > Some(1),
+                    project: project.to_owned(),
+                    name: name.clone(),
+                    number,
+                    said: said.clone(),
+                })
+            });
         let mut all = Vec::from_iter(each);
         all.sort_by_key(|it| (it.name.len(), it.name.clone()));
         all
@@ -172,30 +181,166 @@ impl Service {
         !self.said[key].is_null()
     }
 
-    /// Returns the host names under which the other containers reach this one.
-    pub(super) fn host_names(&self) -> Vec<String> {
-        let networks = self.said["networks"].as_object().into_iter().flatten();
-        let aliases = networks.flat_map(|(_, network)| texts(&network["aliases"]));
-        let own = ["hostname", "container_name"]
-            .into_iter()
-            .filter_map(|key| self.text(key));
-        own.chain([self.name.clone()]).chain(aliases).collect()
+    /// Returns the name that tells this container from all others.
+    pub(super) fn label(&self) -> String {
+        match self.has_replicas {
+            true => format!("{}-{}", self.name, self.number),
+            false => self.name.clone(),
+        }
     }
 
-    /// Describes the container as an engine would, for the choice of the members. One that waits for others and publishes no port may
-    /// be there to prepare them, and so counts as ended.
-    pub(super) fn found(&self) -> Found {
-        let inside = |port: &Value| {
-            let said = text(&port["target"]).or_else(|| text(port))?;
-            let number = said.rsplit(':').next()?.split('/').next()?;
-            Some((format!("{number}/tcp"), json!([{}])))
+    /// Returns the names of its networks.
+    pub(super) fn networks(&self) -> Vec<String> {
+        let all = Vec::from_iter(
+            keys(&self.said["networks"])
+                .cloned()
+                .chain(texts(&self.said["networks"])),
+        );
+        if all.is_empty() {
+            vec!["default".to_owned()]
+        } else {
+            all
+        }
+    }
+
+    fn on_networks(&self, key: &str) -> Vec<String> {
+        self.networks()
+            .iter()
+            .flat_map(|it| texts(&self.said["networks"][it][key]))
+            .collect()
+    }
+
+    /// Returns the addresses that the file gives it.
+    pub(super) fn addresses(&self) -> Vec<Ipv4Addr> {
+        self.on_networks("ipv4_address")
+            .iter()
+            .filter_map(|it| it.parse().ok())
+            .collect()
+    }
+
+    /// Returns the host names under which the other containers reach this one. The first is its own.
+    pub(super) fn host_names(&self) -> Vec<String> {
+        let Self {
+            name,
+            number,
+            project,
+            ..
+        } = self;
+        let mut all = Vec::from_iter(
+            ["hostname", "container_name"]
+                .into_iter()
+                .filter_map(|key| self.text(key)),
+        );
+        all.extend((!self.has_replicas).then(|| name.clone()));
+        all.extend(["-", "_"].map(|it| format!("{project}{it}{name}{it}{number}")));
+        all.extend(self.has_replicas.then(|| name.clone()));
+        all.extend(self.text("domainname").map(|it| format!("{}.{it}", all[0])));
+        all.extend(self.on_networks("aliases"));
+        all
+    }
+
+    /// Returns the services that it links to, each with the name that it uses for that.
+    pub(super) fn links(&self) -> Vec<(String, String)> {
+        let split = |it: String| {
+            it.split_once(':')
+                .map_or((it.clone(), it.clone()), |(name, alias)| {
+                    (name.to_owned(), alias.to_owned())
+                })
         };
-        let ports =
-            |key| serde_json::Map::from_iter(items(&self.said[key]).iter().filter_map(inside));
+        texts(&self.said["links"]).into_iter().map(split).collect()
+    }
+
+    /// Returns the services that it waits for.
+    pub(super) fn dependencies(&self) -> BTreeMap<String, Condition> {
+        let said = &self.said["depends_on"];
+        let names = keys(said)
+            .cloned()
+            .chain(texts(said))
+            .chain(self.links().into_iter().map(|it| it.0));
+        let condition = |name: String| match said[&name]["condition"].as_str() {
+            Some("service_healthy") => (name, Condition::Healthy),
+            Some("service_completed_successfully") => (name, Condition::Completed),
+            _ => (name, Condition::Started),
+        };
+        names.map(condition).collect()
+    }
+
+    /// Returns whether an engine would start it again after a failure.
+    pub(super) fn restarts(&self) -> bool {
+        let policy = &self.said["deploy"]["restart_policy"];
+        self.text("restart")
+            .map_or(policy.is_object() && policy["condition"] != "none", |it| {
+                it != "no"
+            })
+    }
+
+    /// Returns its health check. What the file leaves out is taken from that `of_image`.
+    pub(super) fn health_check(&self, of_image: &Value) -> Option<HealthCheck> {
+        let own = Some(&self.said["healthcheck"]).filter(|it| it["disable"] != true)?;
+        let test: Vec<String> = match &own["test"] {
+            Value::Null => serde_json::from_value(of_image["Test"].clone()).ok()?,
+            line @ Value::String(_) => vec!["CMD-SHELL".to_owned(), text(line)?],
+            list => texts(list),
+        };
+        let time = |key, theirs, usual| {
+            duration(&own[key])
+                .or(duration(&of_image[theirs]))
+                .unwrap_or(Duration::from_secs(usual))
+        };
+        let retries = own["retries"]
+            .as_u64()
+            .or(of_image["Retries"].as_u64())
+            .unwrap_or(3)
+            .min(1000) as u32;
+        Some(HealthCheck {
+            argv: match test.first()?.as_str() {
+                "CMD" => test[1..].to_vec(),
+                "CMD-SHELL" => [&["/bin/sh", "-c"].map(str::to_owned), &test[1..]].concat(),
+                _ => return None,
+            },
+            timeout: time("timeout", "Timeout", 30),
+            patience: time("start_period", "StartPeriod", 0)
+                + time("interval", "Interval", 30) * retries,
+        })
+    }
+
+    /// Returns the TCP ports under `ports` or `expose`, each with the port of this machine that leads to it.
+    pub(super) fn ports(&self, key: &str) -> Vec<(u16, Option<u16>)> {
+        let each = items(&self.said[key])
+            .iter()
+            .filter(|it| it["protocol"] != "udp")
+            .flat_map(|port| {
+                let long = || {
+                    ["published", "target"]
+                        .map(|it| text(&port[it]).unwrap_or_default())
+                        .join(":")
+                };
+                let short = text(port).unwrap_or_else(long);
+                let mut parts = short.trim_end_matches("/tcp").rsplit(':').map(range);
+                let (inside, outside) = (
+                    parts.next().unwrap_or_default(),
+                    parts.next().unwrap_or_default(),
+                );
+                // Replicas take the ports of a range in turn.
+                (self.number as usize - 1..)
+                    .zip(inside)
+                    .map(move |(at, it)| (it, outside.get(at).copied()))
+            });
+        each.collect()
+    }
+
+    /// Describes the container as an engine would, for the choice of the members.
+    pub(super) fn found(&self, ends: bool) -> Found {
+        let ports = |key| {
+            serde_json::Map::from_iter(
+                self.ports(key)
+                    .iter()
+                    .map(|it| (format!("{}/tcp", it.0), json!([{}]))),
+            )
+        };
         let argv = ["entrypoint", "command"]
             .map(|key| words(&self.said[key]).unwrap_or_default())
             .concat();
-        let ends = self.has("depends_on") && !self.has("ports");
         let labels = json!({ "com.docker.compose.service": self.name, "com.docker.compose.container-number": self.number.to_string() });
         let found = json!({
             "Id": format!("{} {}", self.name, self.number),
@@ -231,35 +376,31 @@ impl Service {
                     .or_else(|| text(entry))
                     .unwrap_or_default();
                 let to = Path::new(folder).join(text(&entry["target"]).unwrap_or(name.clone()));
-                match text(&file[key][&name]["file"]) {
-                    Some(from) => all.bind(from, to.display().to_string(), false),
-                    None => all.lost.push(format!("{key}: {name}, which is not a file")),
+                let (to, said) = (to.display().to_string(), &file[key][&name]);
+                let content = text(&said["content"])
+                    .or_else(|| std::env::var(text(&said["environment"])?).ok());
+                match (text(&said["file"]), content) {
+                    (Some(from), _) => all.bind(from, &to, false),
+                    (None, Some(content)) => {
+                        all.mounts
+                            .push(Mount::new(Source::Text(content), &to, false))
+                    }
+                    (None, None) => all.lost.push(format!("{key}: {name}, which is not a file")),
                 }
             }
         }
-        let keys = |value: &Value| {
-            Vec::from_iter(
-                value
-                    .as_object()
-                    .into_iter()
-                    .flat_map(|it| it.keys().cloned()),
-            )
+        let unknown = |value, known: &'static str| {
+            keys(value).filter(move |it| known.split(' ').all(|known| known != *it))
         };
+        all.lost.extend(unknown(said, KNOWN).cloned());
         all.lost.extend(
-            keys(said)
-                .into_iter()
-                .filter(|it| !KNOWN.contains(&it.as_str())),
+            unknown(&said["deploy"], "mode replicas restart_policy")
+                .map(|it| format!("deploy.{it}")),
         );
-        let deploy = keys(&said["deploy"])
-            .into_iter()
-            .filter(|it| it != "replicas");
-        all.lost.extend(deploy.map(|it| format!("deploy.{it}")));
-        let networks = said["networks"].as_object().into_iter().flatten();
-        all.lost.extend(
-            networks
-                .flat_map(|(_, it)| keys(it))
-                .filter(|it| it != "aliases"),
-        );
+        for network in self.networks() {
+            all.lost
+                .extend(unknown(&said["networks"][network], "aliases ipv4_address").cloned());
+        }
         all
     }
 }
@@ -292,89 +433,30 @@ impl Carried {
         if said["type"] == "tmpfs" {
             self.container.tmpfs.push(target);
         } else if source.starts_with('/') {
-            self.bind(source, target, is_writable);
-        } else {
-            self.named.extend(Some(source).filter(|it| !it.is_empty()));
+            self.bind(source, &target, is_writable);
+        } else if source.is_empty() {
             self.container.volumes.push(target);
+        } else {
+            self.mounts
+                .push(Mount::new(Source::Volume(source), &target, is_writable));
         }
     }
 
-    /// Adds a file or folder of this machine. An engine would create an empty folder for one that is missing.
-    fn bind(&mut self, from: String, to: String, is_writable: bool) {
-        let (from, to) = (PathBuf::from(from), format!("/{}", to.trim_matches('/')));
+    /// Adds a file or folder of this machine.
+    fn bind(&mut self, from: String, to: &str, is_writable: bool) {
+        let from = PathBuf::from(from);
         let is_special = ["/dev", "/proc", "/sys"]
             .iter()
             .any(|it| from.starts_with(it) && !from.starts_with("/dev/shm"));
-        if is_special || from.exists() && !from.is_file() && !from.is_dir() {
+        if is_special
+            || from.exists() && !from.is_file() && !from.is_dir()
+            || from.ends_with("docker.sock")
+        {
             self.lost.push(format!("the mount of {}", from.display()));
-        } else if from.exists() {
-            let is_writable = is_writable && from.is_dir();
-            self.bound.push(Bound {
-                from,
-                to,
-                is_writable,
-            });
         } else {
-            self.container.volumes.push(to);
+            let is_writable = is_writable && !from.is_file();
+            self.mounts
+                .push(Mount::new(Source::Path(from), to, is_writable));
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn carried(service: &str) -> Carried {
-        let file = format!(
-            "{{ services: {{ db: {service} }}, secrets: {{ key: {{ file: /etc/passwd }}, far: {{ external: true }} }} }}"
-        );
-        let file: Value = serde_yaml::from_str(&file).unwrap();
-        Service::all(&file)[0].carried(&file)
-    }
-
-    #[test]
-    fn both_versions_of_compose_say_the_same() {
-        let short = carried(
-            "{ command: 'db --name \"a b\" $$HOME', environment: { A: 1, B: null }, extra_hosts: ['far:10.0.0.9'], secrets: [key], \
-               volumes: ['data:/data:rw', /scratch, '/etc:/conf:ro', '/not/there:/new:rw'], tmpfs: '/run:size=1m' }",
-        );
-        let long = carried(
-            "{ command: [db, --name, a b, $$HOME], environment: { A: '1' }, extra_hosts: [far=10.0.0.9], \
-               secrets: [{ source: key, target: /run/secrets/key }], \
-               volumes: [{ type: volume, source: data, target: /data }, { type: volume, target: /scratch }, \
-                 { type: bind, source: /etc, target: /conf, read_only: true }, { type: bind, source: /not/there, target: /new }, \
-                 { type: tmpfs, target: /run }] }",
-        );
-        assert_eq!(
-            (&short.container, &short.bound),
-            (&long.container, &long.bound)
-        );
-        assert_eq!(
-            long.container.command.unwrap(),
-            ["db", "--name", "a b", "$HOME"]
-        );
-        assert_eq!(long.container.volumes, ["/data", "/scratch", "/new"]);
-        let bound = Vec::from_iter(long.bound.iter().map(|it| (it.to.as_str(), it.is_writable)));
-        assert_eq!(bound, [("/conf", false), ("/run/secrets/key", false)]);
-        assert_eq!(
-            (long.named, long.lost),
-            (vec!["data".to_owned()], Vec::new())
-        );
-    }
-
-    #[test]
-    fn what_a_lab_cannot_do_is_named() {
-        let all = carried(
-            "{ restart: always, volumes: ['/dev/null:/x'], secrets: [far], deploy: { replicas: 1, resources: {} }, \
-               networks: { net: { aliases: [a], ipv4_address: 10.0.0.2 } } }",
-        );
-        let expected = [
-            "the mount of /dev/null",
-            "secrets: far, which is not a file",
-            "restart",
-            "deploy.resources",
-            "ipv4_address",
-        ];
-        assert_eq!(all.lost, expected);
     }
 }

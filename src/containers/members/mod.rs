@@ -229,7 +229,7 @@ pub(super) fn is_named_set_up(service: &str) -> bool {
     words(service).any(|word| SET_UP.contains(&word.as_str()))
 }
 
-fn is_proxy(found: &Found) -> bool {
+pub(super) fn is_proxy(found: &Found) -> bool {
     let image = found.image().rsplit('/').next().unwrap_or_default();
     // An image that Compose builds has the name of the project in its own.
     let project = found
@@ -245,12 +245,12 @@ fn is_proxy(found: &Found) -> bool {
 }
 
 /// Returns whether `port` looks like a member's variant of `usual`, such as 9093 or 29092 for 9092.
-fn resembles(port: u16, usual: u16) -> bool {
+pub(super) fn resembles(port: u16, usual: u16) -> bool {
     port.abs_diff(usual) <= NEAR || port % 10_000 == usual
 }
 
 /// Returns whether the names of two services differ at most in a final number or letter, like `db1` and `db2`, or `db-a` and `db-b`.
-fn namesakes(a: &Found, b: &Found) -> bool {
+pub(super) fn namesakes(a: &Found, b: &Found) -> bool {
     fn stem(service: &str) -> &str {
         let stem = match service.rsplit_once(['-', '_', '.']) {
             Some((stem, last)) if last.len() == 1 => stem,
@@ -265,7 +265,7 @@ fn same_image(a: &Found, b: &Found) -> bool {
     a.image() == b.image()
 }
 
-fn words(name: &str) -> impl Iterator<Item = String> {
+pub(super) fn words(name: &str) -> impl Iterator<Item = String> {
     name.split(|c: char| !c.is_alphabetic())
         .map(str::to_lowercase)
 }

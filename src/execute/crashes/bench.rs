@@ -15,7 +15,7 @@ use subject::exit::Failure;
 
 use super::Plan;
 use crate::{
-    execute::{heal::complaint, residents, start::HEALTHY},
+    execute::{heal::complaint, provision::Later, residents, start::HEALTHY},
     process::current_exe::ourselves,
     recorded::logs,
 };
@@ -36,6 +36,7 @@ pub(super) struct Bench {
     pub(super) cluster: Cluster,
     pub(super) service: Service,
     pub(super) residents: Residents,
+    later: Later,
     pub(super) lacks: Lacks,
     /// The time in which the servers usually come back.
     pub(super) usual: Duration,
@@ -51,6 +52,8 @@ struct Resident {
     data: Vec<String>,
     /// Whether a healthy server of this node accepts connections at the port for clients.
     listens: bool,
+    /// Whether the node has no server, because its container has only prepared the others.
+    is_idle: bool,
 }
 
 /// The residents of all nodes.
@@ -84,6 +87,7 @@ impl Bench {
         plan: &Plan<'_>,
         cluster: Cluster,
         service: Service,
+        later: Later,
     ) -> Result<Self, Failure> {
         let system = &**service.system();
         let power: Faults = Kind::LoseUnsynced.word().parse().expect("a kind of fault");
@@ -115,12 +119,14 @@ impl Bench {
                 link,
                 data,
                 listens: false,
+                is_idle: false,
             });
         }
         Ok(Self {
             cluster,
             service,
             residents: Residents(residents),
+            later,
             lacks: Lacks::default(),
             usual: Duration::ZERO,
             store: plan.scratch.store()?,
@@ -146,6 +152,11 @@ impl Bench {
         let began = last.expect("a lab has a node");
         self.usual = began.elapsed().min(HEALTHY);
         self.lacks = plan.prepare(&self.service, &self.cluster)?;
+        self.later.learn(&mut self.cluster, &mut self.service)?;
+        self.residents
+            .0
+            .iter_mut()
+            .for_each(|it| it.is_idle = !self.cluster.nodes().contains(&it.node));
         Ok(began)
     }
 }
@@ -211,7 +222,8 @@ impl Residents {
     }
 
     pub(super) fn start(&mut self) -> Result<(), Failure> {
-        self.each(|it| it.link.start()).map(drop)
+        self.each(|it| if it.is_idle { Ok(()) } else { it.link.start() })
+            .map(drop)
     }
 
     pub(super) fn kill(&mut self) -> Result<(), Failure> {
@@ -220,6 +232,10 @@ impl Residents {
 
     /// See [`Link::rewind`].
     pub(super) fn rewind(&mut self) -> Result<(), Failure> {
+        // No server may write to the shared folder meanwhile.
+        if self.0.len() > 1 {
+            self.kill()?;
+        }
         self.each(|it| it.link.rewind()).map(drop)
     }
 

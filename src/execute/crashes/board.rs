@@ -41,8 +41,8 @@ pub(super) struct Shared {
     troubles: HashMap<Trouble, Option<End>>,
     /// The failures to which those shapes have led.
     pub(super) marks: HashMap<String, Mark>,
-    /// The number of sought states that have passed.
-    pub(super) sought: u64,
+    /// The number of sought states that have passed: first crashes, and second ones.
+    pub(super) sought: [u64; 2],
     recoveries: Vec<(Weak<Origin>, u64)>,
     /// The first trial of each bug.
     pub(super) bugs: Vec<Tried>,
@@ -65,7 +65,7 @@ impl Board {
             rounds: plan.options.rounds.map(Into::into),
             troubles: HashMap::new(),
             marks: HashMap::new(),
-            sought: 0,
+            sought: [0; 2],
             recoveries: Vec::new(),
             bugs: Vec::new(),
             example: None,
@@ -189,7 +189,9 @@ impl Board {
         }
         let is_failed = matches!(tried.end, End::Failed(_) | End::FailedAgain);
         match &tried.end {
-            End::Passed => shared.sought += u64::from(class.is_sought),
+            End::Passed => {
+                shared.sought[usize::from(class.is_second)] += u64::from(class.is_sought)
+            }
             End::PutOff => shared.queue.put_off(&class, LATE),
             _ => shared
                 .queue

@@ -224,17 +224,23 @@ fn explore(
         it.seconds = began.elapsed().as_secs_f64();
         it.notes.extend(notes.iter().map(|it| (*it).to_owned()));
     });
-    if plan.options.cause.is_some() {
-        judge_search(board, &origin, has_sought.into_inner());
+    if let Some(cause) = &plan.options.cause {
+        judge_search(
+            board,
+            &origin,
+            has_sought.into_inner(),
+            cause.needs.len() > 1,
+        );
     }
     worked
 }
 
 /// Says what a pass is worth if the run has looked for a cause. A fix may remove the very operation, but the work must have been done.
-fn judge_search(board: &Board, origin: &Origin, has_sought: bool) {
+fn judge_search(board: &Board, origin: &Origin, has_sought: bool, needs_two: bool) {
     let shared = &mut *board.lock();
     let undone = origin.faults.iter().find(|it| !it.ok);
-    match (has_sought, shared.sought, undone) {
+    let passed = shared.sought[usize::from(needs_two)..].iter().sum::<u64>();
+    match (has_sought, passed, undone) {
         _ if !shared.bugs.is_empty() => {}
         (true, 0, _) => shared
             .tally
@@ -288,10 +294,11 @@ fn further_bench(
         held,
         cluster,
         service,
+        later,
         ..
     } = provision(plan.entry, &config, &plan.ui.muted())?;
     service.system().install(&cluster)?;
-    let mut bench = Bench::new(plan, cluster, service)?;
+    let mut bench = Bench::new(plan, cluster, service, later)?;
     let is_needed = || match board.lock().is_over {
         true => Err(Failure::infrastructure("the trials are over")),
         false => plan.go_on(),

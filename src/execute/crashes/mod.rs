@@ -115,6 +115,7 @@ pub(super) fn run(
         cluster,
         service,
         settings,
+        later,
         ..
     } = ready;
     let signals = Signals::watch()?;
@@ -144,7 +145,7 @@ pub(super) fn run(
         ui,
     };
     plan.go_on()?;
-    let mut bench = Bench::new(&plan, cluster, service)?;
+    let mut bench = Bench::new(&plan, cluster, service, later)?;
     let board = match &plan.options.state {
         Some(state) => keep::again(&mut plan, &mut bench, state, &dir)?,
         None => {

@@ -69,7 +69,7 @@ pub(super) fn record(
     let (faults, has_ended) = disturbed?;
     log.faults = faults;
     let data = match whereabouts::is_in_question(plan.config) {
-        true => whereabouts::record(&log.watch),
+        true => whereabouts::record(&log.watch, bench.cluster.nodes()),
         false => Data::OnDisk,
     };
     log.look(bench);
@@ -111,6 +111,7 @@ pub(super) fn first_start(
         logs::collect(&bench.cluster, system, dir);
         return began;
     }
+    crate::execute::provision::Later::tell(plan.config, &bench.service, &mut plan.meta, plan.ui);
     server_settings::collect(&bench.cluster, system, dir);
     plan.meta.target_version = system.version(&bench.cluster).ok();
     began

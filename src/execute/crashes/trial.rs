@@ -141,7 +141,7 @@ impl Plan<'_> {
 
     pub(super) fn prepare(&self, service: &Service, cluster: &Cluster) -> Result<Lacks, Failure> {
         self.driven()?
-            .prepare(service, self.settings, cluster.nodes())
+            .prepare(service, self.settings, cluster.members())
     }
 
     /// Returns an error if the user has stopped the run.
@@ -235,12 +235,12 @@ impl Log {
             lacks,
             seed: plan.seed,
             expect: &plan.meta.expectation,
-            clients: run.concurrency.of(cluster.nodes().len()),
+            clients: run.concurrency.of(cluster.members().len()),
             rate: run.rate,
             reads: run.reads,
             time,
             settle: self.settle,
-            nodes: cluster.nodes().to_vec(),
+            nodes: cluster.members().to_vec(),
             limits: stage::limits(plan.config, service),
             clock: *clock,
             dir,

@@ -22,5 +22,5 @@ done | sed -n 's|^l.w.* -> /|/|p' | sort -u | while IFS= read -r file; do
   printf 'open|%s\n' "$file"
   [ -d $lab/changes ] || list other "$file"
 done
-if [ -d $lab/changes ]; then list other $lab/changes $lab/layers/*/upper /run /dev/shm; else list other "${mark%/*}/"; fi
+if [ -d $lab/changes ]; then list other $lab/changes $lab/layers/*/upper $lab/shared /run /dev/shm; else list other "${mark%/*}/"; fi
 exit 0

@@ -61,17 +61,15 @@ pub(super) fn after_faults(watch: &Watch) {
         verified.all(|fault| OF_DISKS.iter().all(|kind| kind.word() != fault.kind))
     });
     if !is_spared {
-        record(watch);
+        record(watch, watch.cluster.members());
     }
 }
 
-/// Records and returns where the data is. The servers should still run.
-pub(super) fn record(watch: &Watch) -> Data {
-    let each = watch
-        .cluster
-        .on_each(watch.cluster.nodes(), |node, remote| {
-            Ok((node.name.clone(), changed(&*watch.system, remote)?))
-        });
+/// Records and returns where the data of these nodes is. The servers should still run.
+pub(super) fn record(watch: &Watch, nodes: &[Node]) -> Data {
+    let each = watch.cluster.on_each(nodes, |node, remote| {
+        Ok((node.name.clone(), changed(&*watch.system, remote)?))
+    });
     let data = match Result::<Vec<_>, _>::from_iter(each) {
         Ok(nodes) => Data::among(&nodes),
         Err(e) => Data::Unseen { why: e.to_string() },
@@ -124,4 +122,5 @@ fn as_seen(path: &str) -> Option<&str> {
     within
         .strip_prefix("changes")
         .or_else(|| Some(within.split_once("/upper")?.1))
+        .or(Some(&path[LAB.len() - 1..]))
 }

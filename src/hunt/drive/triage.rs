@@ -180,7 +180,9 @@ impl Drive<'_> {
                 .ok()?;
             self.discard(&runs).ok()?;
             match tried {
-                Tried::Judged { hits, .. } => Some(!hits.is_empty()),
+                Tried::Judged { hits, is_clear, .. } if is_clear || !hits.is_empty() => {
+                    Some(!hits.is_empty())
+                }
                 _ => None,
             }
         };

@@ -131,9 +131,25 @@ impl AdapterTarget {
         let Means::Stdio(words) = &self.file.means else {
             return Err("the adapter is not a program".to_owned());
         };
+        // The workloads must be known before a node runs.
+        let is_here = !self.file.is_on_node || workload.is_none();
+        let (mut words, mut scratch) = (words.0.clone(), None);
+        if is_here && self.file.is_library() {
+            let data = match workload {
+                Some(_) => std::env::temp_dir().join(format!("schism-{}", self.space)),
+                None => scratch
+                    .insert(tempfile::tempdir().map_err(|e| e.to_string())?)
+                    .path()
+                    .to_owned(),
+            };
+            std::fs::create_dir_all(&data).map_err(|e| format!("{}: {e}", data.display()))?;
+            words
+                .iter_mut()
+                .for_each(|it| *it = it.replace(crate::library::DATA, &data.to_string_lossy()));
+        }
         let opening = Opening {
-            words: &words.0,
-            directory: &self.file.dir,
+            words: &words,
+            directory: is_here.then_some(&self.file.dir),
             node: &node.name,
             address: self.addresses.get(&node.name).ok_or("no such node")?,
             nodes: self.addresses.values().map(ToString::to_string).collect(),

@@ -28,9 +28,10 @@ use serde_json::{Value, json};
 use serde_yaml::Mapping;
 
 use crate::{
-    Address, Declared, Launch, Ops, Outcomes,
+    Address, Borrowed, Declared, Launch, Ops, Outcomes,
     health::{Checked, DigestCommand, Health, Pattern},
     jinja::{self, Script},
+    library,
     operations::{ChoreSection, MembershipSection, Operations},
     options::Options,
     primary::{Asking, Primary},
@@ -47,7 +48,7 @@ pub struct AdapterFile {
     /// The port on which nodes serve clients. It is 0 if there is no server, for example if the database is a file. If the user
     /// includes a port in the address of a node, that port is used instead.
     pub port: u16,
-    /// The way in which clients call the database.
+    /// The way in which clients call the database. With a [`client`](Self::client), it is a program without words.
     pub means: Means,
     /// The way in which schism can start a node.
     pub launch: Option<Launch>,
@@ -55,6 +56,9 @@ pub struct AdapterFile {
     pub primary: Option<Primary>,
     /// The directory that contains the adapter file. The programs that the file names run in this directory.
     pub dir: PathBuf,
+    pub(crate) client: Option<Borrowed>,
+    /// Whether clients reach the program of a library through its node.
+    pub(crate) is_on_node: bool,
     pub(crate) health: Health,
     pub(crate) operations: Operations,
     /// The property that the database promises, by workload.
@@ -70,8 +74,8 @@ pub struct AdapterFile {
 struct Written {
     timers: Option<Timers>,
     options: Options,
-    ops: serde_yaml::Value,
-    stdio: serde_yaml::Value,
+    calls: Calls,
+    is_library: bool,
     promises: BTreeMap<String, String>,
     settings: BTreeMap<String, String>,
     software: Option<&'static Software>,
@@ -127,6 +131,9 @@ struct Section {
     outcomes: Option<OutcomesSection>,
     timeout: Option<Seconds>,
     stdio: Option<Words>,
+    #[serde(default)]
+    exclusive: bool,
+    client: Option<Borrowed>,
     launch: Option<Launch>,
     primary: Option<Primary>,
     recovers_within: Option<Seconds>,
@@ -157,8 +164,10 @@ struct Section {
 }
 
 /// The keys that are read again for each choice of options.
-#[derive(Deserialize)]
+#[derive(Debug, Deserialize)]
 struct Calls {
+    #[serde(default)]
+    client: serde_yaml::Value,
     #[serde(default)]
     ops: serde_yaml::Value,
     #[serde(default)]
@@ -166,6 +175,37 @@ struct Calls {
 }
 
 impl Section {
+    /// Adds the `launch` of a library, if the file describes one. Returns whether it does.
+    fn house(&mut self, calls: &Calls, dir: &Path) -> Result<bool, String> {
+        let has_server = self.port.is_some()
+            || self
+                .launch
+                .as_ref()
+                .is_some_and(|it| it.command.is_some() || it.image.is_some());
+        let words = self
+            .stdio
+            .as_ref()
+            .filter(|it| !has_server && it.0.iter().any(|it| it.contains(library::DATA)));
+        match words {
+            Some(words) => {
+                self.launch = Some(library::launch(
+                    self.launch.take(),
+                    (&calls.stdio, words),
+                    self.exclusive,
+                    (dir, &self.sources),
+                )?)
+            }
+            None if self.exclusive => {
+                return Err(
+                    "`exclusive` applies only to a library: a `stdio` with {data}, and no `port`"
+                        .to_owned(),
+                );
+            }
+            None => {}
+        }
+        Ok(words.is_some())
+    }
+
     /// Refuses keys that would have no effect.
     fn check(&self) -> Result<(), String> {
         let by_command = matches!(self.primary, Some(Primary(Asking::Command(_))));
@@ -227,12 +267,25 @@ impl AdapterFile {
         })
     }
 
-    fn of(said: Section, calls: Calls, dir: PathBuf) -> Result<Self, String> {
+    fn of(mut said: Section, calls: Calls, dir: PathBuf) -> Result<Self, String> {
+        let is_library = said.house(&calls, &dir)?;
+        said.port = said.port.or(said.client.as_ref().map(|it| it.port));
         said.check()?;
-        if said.port.is_none() && (said.ops.is_some() || said.launch.is_some()) {
+        if said.port.is_none() && (said.ops.is_some() || said.launch.is_some() && !is_library) {
             return Err("`port` is missing: add the port on which nodes serve clients".to_owned());
         }
         let means = match (said.ops, said.stdio) {
+            (None, None)
+                if said.client.is_some() && said.outcomes.is_none() && said.timeout.is_none() =>
+            {
+                Means::Stdio(Words(Vec::new()))
+            }
+            _ if said.client.is_some() => {
+                return Err(
+                    "`client` takes the place of `ops`, `stdio`, `outcomes` and `timeout`"
+                        .to_owned(),
+                );
+            }
             (Some(ops), None) => Means::Http {
                 ops: Arc::new(ops),
                 outcomes: Arc::new(Outcomes::of(said.outcomes.unwrap_or_default())?),
@@ -248,7 +301,7 @@ impl AdapterFile {
             (Some(_), Some(_)) => return Err("use either `ops` or `stdio`, not both".to_owned()),
             (None, None) => {
                 return Err(
-                    "the file does not say how to make calls: add `ops` for HTTP, or `stdio: python3 adapter.py`"
+                    "the file does not say how to make calls: add `ops` for HTTP, `client: postgres` for a known protocol, or `stdio: python3 adapter.py`"
                         .to_owned(),
                 );
             }
@@ -273,8 +326,8 @@ impl AdapterFile {
             timers: release::timers(said.timers).map_err(|why| format!("timers: {why}"))?,
             workload: said.workload.map(named).transpose()?,
             options: said.options,
-            ops: calls.ops,
-            stdio: calls.stdio,
+            calls,
+            is_library,
             promises: said.promises,
             settings: release::settings(said.settings).map_err(|why| format!("settings: {why}"))?,
             software,
@@ -290,6 +343,8 @@ impl AdapterFile {
             means,
             launch,
             primary: said.primary,
+            client: said.client,
+            is_on_node: false,
             dir,
             health: Health {
                 recovers_within: said.recovers_within.map(|time| time.0).unwrap_or_default(),
@@ -308,6 +363,20 @@ impl AdapterFile {
             written: Arc::new(written),
         };
         file.with(&Mapping::new())
+    }
+
+    /// Returns whether the database is a library, whose program opens the data itself.
+    pub fn is_library(&self) -> bool {
+        self.written.is_library
+    }
+
+    /// Returns the adapter for nodes that schism starts. The program of a library then runs there.
+    #[must_use]
+    pub fn on_nodes(mut self) -> Self {
+        if self.is_library() {
+            (self.is_on_node, self.port) = (true, library::PORT);
+        }
+        self
     }
 
     /// Returns the timers of the server, if the file names any.
@@ -345,16 +414,17 @@ impl AdapterFile {
         let variables = json!({ "options": written.options.values(chosen)?, "settings": settings });
         match &mut file.means {
             Means::Http { ops, .. } => {
-                if let Some(filled) = filled("ops", &written.ops, &variables)? {
+                if let Some(filled) = filled("ops", &written.calls.ops, &variables)? {
                     *ops = Arc::new(filled);
                 }
             }
             Means::Stdio(words) => {
-                if let Some(filled) = filled("stdio", &written.stdio, &variables)? {
+                if let Some(filled) = filled("stdio", &written.calls.stdio, &variables)? {
                     *words = filled;
                 }
             }
         }
+        file.client = filled("client", &written.calls.client, &variables)?.or(file.client);
         file.promises.clear();
         for (workload, text) in &written.promises {
             let promise = promise(workload, text, &variables);

@@ -21,10 +21,10 @@ pub(crate) fn home(name: &str) -> String {
 }
 
 /// The way in which schism can start a node.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Launch {
-    command: Option<Line>,
+    pub(crate) command: Option<Line>,
     pub(crate) image: Option<String>,
     entrypoint: Option<Vec<Text>>,
     user: Option<Scalar>,

@@ -17,8 +17,8 @@ use image::Image;
 use kit::Release;
 
 use crate::{
-    AdapterFile, Address, Launch, Offers, health, launch::Signal, operations::Changes, plan::Plan,
-    primary::Asking, rules::Condition, system::serving,
+    AdapterFile, Address, Launch, Offers, borrowed::Original, health, launch::Signal,
+    operations::Changes, plan::Plan, primary::Asking, rules::Condition, system::serving,
 };
 
 /// The time limit for a node to answer the HTTP request of `primary`.
@@ -39,6 +39,8 @@ pub struct Launched {
     /// The image that `launch.image` starts, once it is needed. It is `None` if it cannot be had; the start then says why.
     image: OnceLock<Option<Image>>,
     offers: Offers,
+    /// What asks each node whether it serves, if the file names a `client`.
+    askers: Vec<Original>,
     /// Whether the cluster has been started, but has not yet been healthy.
     is_new: Arc<AtomicBool>,
 }
@@ -55,7 +57,8 @@ impl Launched {
         let (Some(launch), Some(release)) = (file.launch.clone(), file.release().cloned()) else {
             return Err(format!(
                 "{name} does not say how to start a node. Add `launch: {{ command: \"{name} --listen {{address}}:{{port}}\" }}` to its \
-                 file, or run without a cluster and without faults, against nodes that are already running",
+                 file, or run without a cluster and without faults, against nodes that are already running. The program of a library needs only {{data}} \
+                 among its words in `stdio`",
             ));
         };
         let mut plans = BTreeMap::new();
@@ -72,8 +75,16 @@ impl Launched {
             plans,
             image: OnceLock::new(),
             offers: Offers::default(),
+            askers: Vec::new(),
             is_new: Arc::default(),
         })
+    }
+
+    /// Takes the health of these systems, which are attached to the nodes, for that of the nodes.
+    #[must_use]
+    pub fn asking(mut self, each: Vec<Arc<dyn System>>) -> Self {
+        self.askers = each.into_iter().map(Original).collect();
+        self
     }
 
     /// Returns the optional features of the adapter. They are known once the database is healthy.
@@ -89,7 +100,7 @@ impl Launched {
     /// Returns whether the nodes must have the [`program`](Self::program) before a run, because nothing in the run can bring it.
     pub fn needs_program(&self) -> bool {
         let brings = |plan: &Plan| !plan.shipment.is_empty() || !plan.setup.is_empty();
-        self.release.is_usual() && !self.plans.values().any(brings)
+        self.release.is_usual() && !self.file.is_library() && !self.plans.values().any(brings)
     }
 
     /// Returns the address at which each node serves.
@@ -191,6 +202,12 @@ impl Launched {
                 let mut healthy = self.plan(node).healthy.iter();
                 healthy.try_for_each(|it| step(remote, it, "`launch.healthy`"))
             })?;
+            if !self.askers.is_empty() {
+                return self
+                    .askers
+                    .iter()
+                    .try_for_each(|it| it.0.await_healthy(cluster, Duration::ZERO));
+            }
             let left = deadline.saturating_duration_since(Instant::now());
             let patience = match self.is_new.load(Ordering::Relaxed) {
                 true => left.min(PAUSE),

@@ -12,6 +12,7 @@
 //! read changes nothing. A stored value that no client could have written fails the run.
 
 mod address;
+mod borrowed;
 mod call;
 mod client;
 pub mod conformance;
@@ -23,6 +24,7 @@ pub mod http;
 mod jinja;
 mod launch;
 mod launched;
+mod library;
 mod operations;
 mod ops;
 mod options;
@@ -37,12 +39,14 @@ mod system;
 mod template;
 
 pub use address::Address;
+pub use borrowed::{Borrowed, CLIENTS};
 pub use call::Asked;
 pub use client::{AdapterClient, AdapterTarget, Complaints};
 pub use errors::ERROR_CLASSES;
 pub use file::{AdapterFile, BadAdapter, Means, Words};
 pub use launch::Launch;
 pub use launched::Launched;
+pub use library::node_main;
 pub use ops::{Ops, Request, example};
 pub use options::Declared;
 pub use rules::{Outcomes, Symptom, Verdict};

@@ -56,6 +56,18 @@ impl Files {
         Ok(())
     }
 
+    /// Adds a copy of a file under its own relative path, unless another entry has that.
+    pub(crate) fn add(&mut self, path: &Path) {
+        let copy = FileSection {
+            copy: Some(path.to_owned()),
+            template: None,
+            text: None,
+        };
+        self.0
+            .entry(path.strip_prefix(".").unwrap_or(path).to_owned())
+            .or_insert(copy);
+    }
+
     /// Returns the paths on this machine, as they are written.
     pub(crate) fn sources(&self) -> impl Iterator<Item = &PathBuf> {
         self.0

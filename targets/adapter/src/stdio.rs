@@ -65,7 +65,8 @@ const KEPT: usize = 20;
 /// The settings with which a program is started.
 pub(crate) struct Opening<'a> {
     pub(crate) words: &'a [String],
-    pub(crate) directory: &'a Path,
+    /// The working directory, or `None` if the program runs on the node, at `address`.
+    pub(crate) directory: Option<&'a Path>,
     pub(crate) node: &'a str,
     pub(crate) address: &'a Address,
     pub(crate) nodes: Vec<String>,
@@ -82,7 +83,7 @@ pub(crate) struct Opening<'a> {
 /// A client that calls one node through a program.
 #[derive(Debug)]
 pub struct StdioClient {
-    child: Child,
+    child: Option<Child>,
     to: ChildStdin,
     from: BufReader<ChildStdout>,
     version: Version,
@@ -143,24 +144,33 @@ impl StdioClient {
             complaints,
         } = opening;
         let (program, args) = words.split_first().ok_or("the command is empty")?;
-        let mut child = Command::new(program)
-            .args(args)
-            .current_dir(directory)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(match complaints {
-                Some(directory) => {
-                    kept(directory, node).map_err(|e| format!("{}: {e}", directory.display()))?
-                }
-                None => Stdio::piped(),
-            })
-            .kill_on_drop(true)
-            // Give the program its own process group, so that one signal kills the program and every process that it starts.
-            .process_group(0)
-            .spawn()
-            .map_err(|e| format!("cannot start {program}: {e}"))?;
-        let to = child.stdin.take().expect("stdin is piped");
-        let from = BufReader::new(child.stdout.take().expect("stdout is piped"));
+        let (child, to, from) = match directory {
+            Some(directory) => {
+                let mut child = Command::new(program)
+                    .args(args)
+                    .current_dir(directory)
+                    .stdin(Stdio::piped())
+                    .stdout(Stdio::piped())
+                    .stderr(match complaints {
+                        Some(directory) => kept(directory, node)
+                            .map_err(|e| format!("{}: {e}", directory.display()))?,
+                        None => Stdio::piped(),
+                    })
+                    .kill_on_drop(true)
+                    // Give the program its own process group, so that one signal kills the program and every process that it starts.
+                    .process_group(0)
+                    .spawn()
+                    .map_err(|e| format!("cannot start {program}: {e}"))?;
+                let to = child.stdin.take().expect("stdin is piped");
+                let from = child.stdout.take().expect("stdout is piped");
+                (Some(child), to, from)
+            }
+            None => on_node(address)
+                .await
+                .map(|(to, from)| (None, to, from))
+                .map_err(|e| e.to_string())?,
+        };
+        let from = BufReader::new(from);
         let mut client = Self {
             child,
             to,
@@ -213,7 +223,7 @@ impl StdioClient {
     /// error. Returns an empty text if standard error goes to a file.
     async fn last_complaint(&mut self) -> String {
         let mut text = Vec::new();
-        if let Some(from) = self.child.stderr.take() {
+        if let Some(from) = self.child.as_mut().and_then(|it| it.stderr.take()) {
             // Read for at most one second, and use whatever has arrived by then.
             let mut from = from.take(64 << 10);
             let _ = timeout(Duration::from_secs(1), from.read_to_end(&mut text)).await;
@@ -228,7 +238,12 @@ impl StdioClient {
             let line = match self.line().await {
                 Ok(Some(line)) => line,
                 Ok(None) => {
-                    let end = match timeout(Duration::from_secs(1), self.child.wait()).await {
+                    let Some(child) = &mut self.child else {
+                        return Err(format!(
+                            "{program} exited before it was ready; the log of its node says why"
+                        ));
+                    };
+                    let end = match timeout(Duration::from_secs(1), child.wait()).await {
                         Ok(Ok(status)) => format!(
                             "{program} exited before it was ready ({status}){}",
                             self.last_complaint().await
@@ -469,13 +484,25 @@ impl Drop for StdioClient {
     fn drop(&mut self) {
         let pid = self
             .child
-            .id()
+            .as_ref()
+            .and_then(Child::id)
             .and_then(|pid| Pid::from_raw(i32::try_from(pid).ok()?));
         if let Some(pid) = pid {
             // The process group may be gone already.
             let _ = kill_process_group(pid, Signal::KILL);
         }
     }
+}
+
+/// Connects to the input and the output of a program on a node.
+async fn on_node(at: &Address) -> io::Result<(ChildStdin, ChildStdout)> {
+    let stream = tokio::net::TcpStream::connect((at.host.as_str(), at.port)).await?;
+    stream.set_nodelay(true)?;
+    let both = std::os::fd::OwnedFd::from(stream.into_std()?);
+    Ok((
+        ChildStdin::from_std(both.try_clone()?.into())?,
+        ChildStdout::from_std(both.into())?,
+    ))
 }
 
 /// Opens the file `NODE.log` in `directory`, for the program's standard error. All instances of the program that call this node

@@ -13,7 +13,9 @@ use control::{Cluster, Command, Digest, Error, Excuse, Local, Node, RemoteExt, R
 use history::{Key, Outcome, RegisterCall, RegisterOp};
 
 use crate::{
-    AdapterFile, AdapterTarget, Address, health,
+    AdapterFile, AdapterTarget, Address,
+    borrowed::Original,
+    health,
     launch::{Each, Site},
     stdio::REGISTER,
 };
@@ -41,6 +43,7 @@ pub struct Attached {
     addresses: BTreeMap<String, Address>,
     nodes: Vec<Node>,
     offers: Offers,
+    original: Option<Original>,
 }
 
 impl Attached {
@@ -62,6 +65,15 @@ impl Attached {
             addresses,
             nodes,
             offers: Offers::default(),
+            original: None,
+        }
+    }
+
+    /// Asks the servers, and removes a run's data, as a built-in target does.
+    pub(crate) fn through(self, original: Original) -> Self {
+        Self {
+            original: Some(original),
+            ..self
         }
     }
 
@@ -85,7 +97,10 @@ impl System for Attached {
     fn name(&self) -> &str {
         &self.file.name
     }
-    fn version(&self, _: &Cluster) -> Result<String, Error> {
+    fn version(&self, cluster: &Cluster) -> Result<String, Error> {
+        if let Some(original) = &self.original {
+            return original.0.version(cluster);
+        }
         Err(Error::Io {
             node: self.nodes[0].name.clone(),
             what: "the version".to_owned(),
@@ -98,11 +113,14 @@ impl System for Attached {
     fn start(&self, _: &Cluster) -> Result<(), Error> {
         Ok(())
     }
-    fn await_healthy(&self, _: &Cluster, within: Duration) -> Result<(), Error> {
-        serving(&self.file, &self.addresses, (within, within), &self.offers)
+    fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
+        match &self.original {
+            Some(it) => it.0.await_healthy(cluster, within),
+            None => serving(&self.file, &self.addresses, (within, within), &self.offers),
+        }
     }
-    fn stop(&self, _: &Cluster) -> Result<(), Error> {
-        Ok(())
+    fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
+        self.original.iter().try_for_each(|it| it.0.stop(cluster))
     }
     fn client_port(&self, node: &Node) -> u16 {
         self.addresses
@@ -171,7 +189,13 @@ pub(crate) fn serving(
     let until_it_serves = async |(name, at): (&String, &Address)| {
         let node = Node::new(name, &at.host);
         loop {
-            let asked = answers(&target, &node, at);
+            // A library that is opened for another space may have to close the run's.
+            let asked = async {
+                match file.is_on_node {
+                    true => listens(at).await,
+                    false => answers(&target, &node, at).await,
+                }
+            };
             let asked = tokio::time::timeout(ANSWER + crate::stdio::READY, asked).await;
             let reason = match asked.unwrap_or_else(|_| Err("no answer".to_owned())) {
                 Ok(cas) => {

@@ -118,7 +118,7 @@ impl kit::Product for Product {
             .iter()
             .map(|server| server.node.clone())
             .collect();
-        let settings = Settings::ask(&access, &nodes);
+        let (settings, unread) = Settings::ask(&access, &nodes);
         let others = RunningServers {
             access: Arc::clone(&access),
             space: servers.space.clone(),
@@ -131,11 +131,7 @@ impl kit::Product for Product {
             paxos: PaxosVariant::V1,
             space: servers.space.into(),
         };
-        Ok(serving(
-            Attached::new(servers.at, others),
-            clients,
-            settings,
-        ))
+        Ok(serving(Attached::new(servers.at, others), clients, settings).unaware(unread))
     }
 
     fn failings(options: &Options, _: usize) -> kit::Failings {

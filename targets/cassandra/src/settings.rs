@@ -38,8 +38,8 @@ impl Settings {
         settings
     }
 
-    /// Asks running servers. Settings that no server reports in time keep their defaults.
-    pub(crate) fn ask(access: &Access, nodes: &[Node]) -> Self {
+    /// Asks running servers. Settings that no server reports in time keep their defaults, and the reason is returned.
+    pub(crate) fn ask(access: &Access, nodes: &[Node]) -> (Self, Option<String>) {
         let ask = async |node: &Node| {
             let session = access.open(node).await?;
             let centre =
@@ -48,18 +48,20 @@ impl Settings {
             // This table exists since Cassandra 4.0, and the user may lack the right to read it.
             let text = "SELECT name, value FROM system_views.settings WHERE name IN ('commitlog_sync', 'paxos_variant')";
             let values = keyspace::ask::<(String, Option<String>)>(&session, text).await;
-            Ok((centre, values.unwrap_or_default()))
+            Ok((centre, values))
         };
         let (mut settings, mut centres) = (Self::default(), BTreeSet::new());
-        let answers = kit::ask_all(nodes, TOLD, ask).into_iter();
-        for (centre, values) in answers.filter_map(|(_, answer)| answer.ok()) {
+        let answers = kit::ask_all(nodes, TOLD, ask);
+        let mut unread = kit::first_failure(&answers);
+        for (centre, values) in answers.into_iter().filter_map(|(_, answer)| answer.ok()) {
             centres.extend(centre);
-            for (name, value) in values {
+            unread = unread.or(values.as_ref().err().map(ToString::to_string));
+            for (name, value) in values.unwrap_or_default() {
                 settings.add(&name, &value.unwrap_or_default());
             }
         }
         settings.spans_centres = centres.len() > 1;
-        settings
+        (settings, unread)
     }
 
     /// Adds a setting of one server.

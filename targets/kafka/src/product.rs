@@ -134,14 +134,11 @@ impl kit::Product for Product {
         let access = Access::new(servers.at.clone(), servers.login, options.mechanism);
         let access = Arc::new(access.showing(certificate)?);
         let first = servers.at.first();
-        let settings = first.map(|first| Settings::ask(&access, &first.node));
+        let (settings, unread) = first
+            .map(|first| Settings::ask(&access, &first.node))
+            .unwrap_or_default();
         // The operators of these servers may cause faults that schism does not know of.
-        let caveats = caveats::of(
-            &options,
-            &settings.unwrap_or_default(),
-            &[],
-            servers.at.len(),
-        );
+        let caveats = caveats::of(&options, &settings, &[], servers.at.len());
         let others = RunningServers {
             access: Arc::clone(&access),
             space: servers.space.clone(),
@@ -154,7 +151,7 @@ impl kit::Product for Product {
             made: Arc::default(),
             producers: Arc::default(),
         };
-        Ok(serving(Attached::new(servers.at, others), clients, caveats))
+        Ok(serving(Attached::new(servers.at, others), clients, caveats).unaware(unread))
     }
 
     fn failings(_: &Options, _: usize) -> kit::Failings {

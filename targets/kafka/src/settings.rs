@@ -35,18 +35,18 @@ impl Settings {
         settings
     }
 
-    /// Asks running servers. Settings that they do not report in time keep their defaults.
-    pub(crate) fn ask(access: &Access, node: &Node) -> Self {
+    /// Asks running servers. Settings that they do not report in time keep their defaults, and the reason is returned.
+    pub(crate) fn ask(access: &Access, node: &Node) -> (Self, Option<String>) {
         let mut settings = Self::default();
         // The health check reports a server that cannot be reached. A user who may not read the settings can still run a test.
-        let _ = kit::block_on(kit::within(TOLD, async {
+        let read = kit::block_on(kit::within(TOLD, async {
             let connection = access.open(node).await?;
             settings
                 .read(&connection)
                 .await
                 .map_err(|e| kit::causes(&e))
         }));
-        settings
+        (settings, read.err())
     }
 
     async fn read(&mut self, connection: &Connection) -> Result<(), KrafkaError> {

@@ -63,7 +63,7 @@ pub(crate) fn service<K: Kind>(
     };
     let access = Arc::new(Access::new(servers.at.clone(), login, certificate)?);
     let nodes: Vec<Node> = servers.at.iter().map(|at| at.node.clone()).collect();
-    let mut settings = Settings::read(&access, &nodes, options);
+    let (mut settings, unread) = Settings::read(&access, &nodes, options);
     if K::FLAVOUR == Flavour::Mysql {
         settings = settings.with_primary(matches!(route, Route::Member));
     }
@@ -86,11 +86,7 @@ pub(crate) fn service<K: Kind>(
         space: servers.space,
         kind: PhantomData,
     };
-    Ok(serving(
-        Attached::new(servers.at, others),
-        &clients,
-        &settings,
-    ))
+    Ok(serving(Attached::new(servers.at, others), &clients, &settings).unaware(unread))
 }
 
 /// The connection settings for servers that schism did not start.

@@ -98,8 +98,12 @@ impl Settings {
         }
     }
 
-    /// Asks running servers. If none answers, the options count, and the health check tells the user why.
-    pub(crate) fn read(access: &Access, nodes: &[Node], options: &Options) -> Self {
+    /// Asks running servers. If none answers, the options count. Also returns why one did not.
+    pub(crate) fn read(
+        access: &Access,
+        nodes: &[Node],
+        options: &Options,
+    ) -> (Self, Option<String>) {
         let ask = async |node: &Node| {
             let mut connection = access.connect(node).await?;
             let variables = "SHOW SESSION VARIABLES WHERE variable_name IN ('version', 'innodb_snapshot_isolation', \
@@ -116,9 +120,13 @@ impl Settings {
         // The caller may be on the thread of a runtime, where `ask_all` is not allowed.
         let read = || kit::ask_all(nodes, ANSWER, ask);
         let answers = std::thread::scope(|scope| scope.spawn(read).join());
-        let answers = answers.unwrap_or_default().into_iter();
-        let told: Vec<Variables> = answers.filter_map(|(_, told)| told.ok()).collect();
-        Self::told(&told, nodes.len(), options)
+        let answers = answers.unwrap_or_default();
+        let unread = kit::first_failure(&answers);
+        let told: Vec<Variables> = answers
+            .into_iter()
+            .filter_map(|(_, told)| told.ok())
+            .collect();
+        (Self::told(&told, nodes.len(), options), unread)
     }
 
     /// Returns the settings that follow from the variables of the servers that answered. An option that the user has set counts

@@ -32,20 +32,25 @@ pub(crate) struct RunningServers {
 }
 
 impl RunningServers {
-    /// Asks the replica set whether a write with the concern `majority` waits for the journal. Returns `None` if the server does
-    /// not tell, for example because the user may not read the configuration.
-    pub(crate) fn journals(&self) -> Option<bool> {
-        let node = self.nodes.first()?;
-        let said = kit::block_on(kit::within(TOLD, async {
-            let admin = self.access.own(node)?;
-            let said = admin.run_command(doc! { "replSetGetConfig": 1 }).await;
-            said.map_err(|e| words(&e))
-        }));
-        said.ok()?
-            .get_document("config")
-            .ok()?
-            .get_bool("writeConcernMajorityJournalDefault")
-            .ok()
+    /// Asks the replica set whether a write with the concern `majority` waits for the journal. The user may lack the right to ask.
+    pub(crate) fn journals(&self) -> Result<bool, String> {
+        const NO_REPLICATION: i32 = 76;
+        let node = self.nodes.first().ok_or("there is no server")?;
+        kit::block_on(kit::within(TOLD, async {
+            match self
+                .access
+                .own(node)?
+                .run_command(doc! { "replSetGetConfig": 1 })
+                .await
+            {
+                Ok(said) => said
+                    .get_document("config")
+                    .and_then(|it| it.get_bool("writeConcernMajorityJournalDefault"))
+                    .map_err(|e| e.to_string()),
+                Err(e) if is_command(&e, NO_REPLICATION) => Ok(true),
+                Err(e) => Err(words(&e)),
+            }
+        }))
     }
 }
 

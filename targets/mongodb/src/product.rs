@@ -128,10 +128,11 @@ impl kit::Product for Product {
                 .map(|server| server.node.clone())
                 .collect(),
         };
+        let journals = others.journals();
         // The operators of these servers may cause faults that schism does not know of.
-        let caveats = promises::caveats(&options, &[], others.journals().unwrap_or(true));
+        let caveats = promises::caveats(&options, &[], journals != Ok(false));
         let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, options, &servers.space, caveats))
+        Ok(serving(others, access, options, &servers.space, caveats).unaware(journals.err()))
     }
 
     fn failings(_: &Options, _: usize) -> kit::Failings {

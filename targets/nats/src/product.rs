@@ -134,6 +134,9 @@ impl kit::Product for Product {
         let others = Attached::new(servers.at, others);
         let layout = Layout::new(&servers.space, replicas, &BTreeMap::new());
         let service = serving(others, access, layout.into(), Padding::default());
+        let service = service.unaware(Some(
+            "NATS does not tell its clients its `sync_interval`".to_owned(),
+        ));
         let caveats = caveats::all(None, replicas);
         Ok(caveats.into_iter().fold(service, Service::explaining))
     }

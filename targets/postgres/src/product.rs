@@ -149,7 +149,8 @@ impl kit::Product for Product {
         let access = Arc::new(access.sharing_sessions());
         let nodes: Vec<Node> = servers.at.iter().map(|at| at.node.clone()).collect();
         let settings = nodes.first().map(|node| Settings::read(&access, node));
-        let settings = settings.unwrap_or_default();
+        let unread = settings.as_ref().and_then(|it| it.as_ref().err().cloned());
+        let settings = settings.and_then(Result::ok).unwrap_or_default();
         options.isolation = settings.isolation(options.isolation);
         let mut known = settings.caveats(nodes.len() > 1);
         if options.standby_reads {
@@ -165,7 +166,7 @@ impl kit::Product for Product {
             },
         };
         let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, &options, &servers.space, known))
+        Ok(serving(others, access, &options, &servers.space, known).unaware(unread))
     }
 
     fn failings(_: &Options, nodes: usize) -> kit::Failings {

@@ -26,8 +26,8 @@ const REDSHIFT_LEVEL: &str =
 pub(crate) struct Settings(BTreeMap<String, String>);
 
 impl Settings {
-    /// Asks the server that accepts writes. If it does not answer, there are no settings, and the health check tells the user why.
-    pub(crate) fn read(access: &Access, node: &Node) -> Self {
+    /// Asks the server that accepts writes.
+    pub(crate) fn read(access: &Access, node: &Node) -> Result<Self, String> {
         let ask = async || {
             let connection = access.connect(node, To::Primary).await?;
             let mut all = BTreeMap::new();
@@ -55,7 +55,7 @@ impl Settings {
         // The caller may be on the thread of a runtime, where `block_on` is not allowed.
         let read = || kit::block_on(kit::within(ANSWER, ask()));
         let read = std::thread::scope(|scope| scope.spawn(read).join());
-        read.ok().and_then(Result::ok).unwrap_or_default()
+        read.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
 
     /// Returns the settings that the user chose. PostgreSQL ignores the case of a name, and reads a dash as an underscore.

@@ -137,7 +137,7 @@ impl kit::Product for Product {
         );
         let nodes = servers.at.iter().map(|server| server.node.clone());
         let nodes: Vec<Node> = nodes.collect();
-        let settings = Settings::read(&access, &nodes);
+        let (settings, unread) = Settings::read(&access, &nodes);
         let others = RunningServers {
             access: Arc::clone(&access),
             nodes: nodes.clone(),
@@ -145,7 +145,7 @@ impl kit::Product for Product {
         };
         let others = Attached::new(servers.at, others);
         let service = serving(others, access, &options, &servers.space, nodes);
-        Ok(explained(service, &settings))
+        Ok(explained(service, &settings).unaware(unread))
     }
 
     fn failings(_: &Options, nodes: usize) -> kit::Failings {

@@ -58,8 +58,8 @@ impl Settings {
         }
     }
 
-    /// Asks running servers for their settings. A server that does not answer is left out, because the health check reports it.
-    pub(crate) fn read(access: &Access, nodes: &[Node]) -> Self {
+    /// Asks running servers for their settings. Also returns why one did not tell.
+    pub(crate) fn read(access: &Access, nodes: &[Node]) -> (Self, Option<String>) {
         let ask = async |node: &Node| {
             let mut server = access.own(node).await?;
             let info = Info::by(&mut server, &["INFO"]).await?;
@@ -70,16 +70,19 @@ impl Settings {
                 .arg("appendfsync")
                 .query_async(&mut server)
                 .await;
-            let fsync: Option<(String, String)> = fsync.ok();
-            Ok((info, fsync.map(|(_, value)| value)))
+            Ok((info, fsync.map(|(_, value): (String, String)| value)))
         };
-        let mut settings = Self::default();
-        for (_, answer) in kit::ask_all(nodes, ANSWER, ask) {
+        let answers = kit::ask_all(nodes, ANSWER, ask);
+        let (mut settings, mut unread) = (Self::default(), kit::first_failure(&answers));
+        for (node, answer) in answers {
             if let Ok((info, fsync)) = answer {
-                settings.include(&info, fsync.as_deref(), access.guide());
+                settings.include(&info, fsync.as_deref().ok(), access.guide());
+                unread = unread.or(fsync
+                    .err()
+                    .map(|e| format!("{node}: CONFIG GET appendfsync: {e}")));
             }
         }
-        settings
+        (settings, unread)
     }
 
     /// Adds what one server has reported.

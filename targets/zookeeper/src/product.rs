@@ -111,7 +111,8 @@ impl kit::Product for Product {
             (options, Padding::default()),
             &servers.space,
             standalone,
-        ))
+        )
+        .unaware(kit::first_failure(&said).filter(|_| said.len() == 1)))
     }
 
     fn failings(_: &Options, nodes: usize) -> kit::Failings {

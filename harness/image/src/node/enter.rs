@@ -5,14 +5,14 @@ use std::{
     convert::Infallible,
     ffi::OsString,
     fs::File,
-    io,
+    io::{self, PipeWriter},
     os::unix::process::CommandExt as _,
     path::{Path, PathBuf},
     process::Command,
 };
 
 use rustix::{
-    fs::{FileType, Gid, Uid},
+    fs::{FileType, Gid, Mode, Uid},
     mount::{
         MountFlags, MountPropagationFlags, UnmountFlags, mount, mount_bind_recursive, mount_change,
         unmount,
@@ -57,8 +57,40 @@ pub(super) struct Entry {
     pub(super) env: BTreeMap<OsString, OsString>,
 }
 
+fn output() -> io::Result<FileType> {
+    Ok(FileType::from_raw_mode(
+        rustix::fs::fstat(io::stdout())?.st_mode,
+    ))
+}
+
+/// Returns a pipe to the log of this process, for both outputs, as an engine gives one. A script's `>/dev/stderr` would empty a file.
+pub(super) fn pipe_to_log() -> io::Result<Option<[PipeWriter; 2]>> {
+    // The copier is not of the server's family (control's family.sh), so it outlives a kill until it has written the last words.
+    const COPY: &str = r#"cd / && exec setsid -f nice -n -15 tee -a "$0" 8>&- >/dev/null 2>&1"#;
+    if !output()?.is_file() {
+        return Ok(None);
+    }
+    let ((from, to), log) = (io::pipe()?, std::fs::read_link("/proc/self/fd/1")?);
+    let status = Command::new("/bin/sh")
+        .args(["-c", COPY])
+        .arg(log)
+        .env_clear()
+        .env("PATH", crate::PATH)
+        .stdin(from)
+        .status()?;
+    if !status.success() {
+        return Err(io::Error::other(format!("setsid: {status}")));
+    }
+    rustix::fs::fchmod(&to, Mode::from_raw_mode(0o666))?;
+    Ok(Some([to.try_clone()?, to]))
+}
+
 impl Entry {
-    pub(super) fn exec(self, argv: &[String]) -> Result<Infallible, Error> {
+    pub(super) fn exec(
+        self,
+        argv: &[String],
+        log: Option<[PipeWriter; 2]>,
+    ) -> Result<Infallible, Error> {
         let Some((program, args)) = argv.split_first() else {
             return Err(Error::Refused(
                 "the image has no entry point and no command".to_owned(),
@@ -72,11 +104,11 @@ impl Entry {
         self.change_root().map_err(failed("enter", &self.root))?;
         self.change_user()
             .map_err(failed("change the user for", Path::new(program)))?;
-        let error = Command::new(program)
-            .args(args)
-            .env_clear()
-            .envs(&self.env)
-            .exec();
+        let mut command = Command::new(program);
+        if let Some([out, errors]) = log {
+            command.stdout(out).stderr(errors);
+        }
+        let error = command.args(args).env_clear().envs(&self.env).exec();
         Err(failed("start the image's", Path::new(program))(error))
     }
 
@@ -123,7 +155,7 @@ impl Entry {
         let account = &self.account;
         let (user, group) = (Uid::from_raw(account.user), Gid::from_raw(account.group));
         // A server may open its log anew, as /dev/stdout.
-        if FileType::from_raw_mode(rustix::fs::fstat(io::stdout())?.st_mode).is_file() {
+        if output()?.is_file() {
             rustix::fs::fchown(io::stdout(), Some(user), None)?;
         }
         for capability in (CapabilitySet::all() - KEPT).iter_names().map(|it| it.1) {

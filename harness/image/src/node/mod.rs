@@ -171,6 +171,16 @@ fn remove(folder: &Path) -> Result<(), Error> {
     layers::remove(&layers).map_err(failed("remove", &layers))
 }
 
+fn hostname(container: &Container) -> String {
+    let of_node = || {
+        rustix::system::uname()
+            .nodename()
+            .to_string_lossy()
+            .into_owned()
+    };
+    container.hostname.clone().unwrap_or_else(of_node)
+}
+
 /// An image on this node.
 struct Site<'a> {
     folder: &'a Path,
@@ -229,21 +239,24 @@ impl<'a> Site<'a> {
         layers::directory(data).map_err(failed("create", data))?;
         let home = data.parent().unwrap_or(data);
         volumes::give(home, &account).map_err(failed("change the owner of", home))?;
-        for (path, folder) in container.all_volumes(&self.image) {
+        let shared = container
+            .binds
+            .clone()
+            .into_iter()
+            .filter(|it| it.1.starts_with(crate::SHARED));
+        for (path, folder) in container.all_volumes(&self.image).into_iter().chain(shared) {
             let folder = Path::new(&folder);
             let made = layers::inside(&self.image.root(), Path::new(&path))
                 .and_then(|seed| volumes::create(folder, &seed, &account));
             made.map_err(failed("create the volume", folder))?;
         }
-        let mut hosts = fs::read_to_string("/etc/hosts").unwrap_or_default();
-        hosts.extend(
-            container
-                .hosts
-                .iter()
-                .map(|(name, at)| format!("{at} {name}\n")),
-        );
+        let hosts = container.hosts_file(&fs::read_to_string("/etc/hosts").unwrap_or_default());
         let json = serde_json::to_string(container).unwrap_or_default();
-        for (name, text) in [("hosts", hosts), (CONTAINER, json)] {
+        for (name, text) in [
+            ("hosts", hosts),
+            ("hostname", hostname(container) + "\n"),
+            (CONTAINER, json),
+        ] {
             let file = self.folder.join(name);
             volumes::replace(&file, &text).map_err(failed("write", &file))?;
         }
@@ -253,7 +266,11 @@ impl<'a> Site<'a> {
     fn start(&self, container: &Container) -> Result<Infallible, Error> {
         self.create(container)?;
         let entry = self.entry(Some(container), container.user.as_deref())?;
-        entry.exec(&container.argv(&self.image))
+        let log =
+            enter::pipe_to_log().map_err(failed("make a pipe for the log of", self.folder))?;
+        // As with Docker, every user may listen at every port. A kernel before 4.11 lacks the setting.
+        let _ = fs::write("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
+        entry.exec(&container.argv(&self.image), log)
     }
 
     fn run(&self, argv: &[String]) -> Result<Infallible, Error> {
@@ -277,7 +294,7 @@ impl<'a> Site<'a> {
         if let Some(path) = self.programs.paths.get(&argv[0]) {
             argv[0] = path.display().to_string();
         }
-        entry.exec(&argv)
+        entry.exec(&argv, None)
     }
 
     /// Describes the surroundings of a program. Without a container, it is one of a built-in target, whose scripts also share their
@@ -305,15 +322,16 @@ impl<'a> Site<'a> {
                     .chain(container.binds.clone());
                 mounts.extend(binds.map(|(path, from)| (path.into(), Mount::Bind(from.into()))));
                 mounts.extend(container.tmpfs.iter().map(|it| (it.into(), Mount::Empty)));
-                mounts.insert("/etc/hosts".into(), Mount::Bind(self.folder.join("hosts")));
+                mounts.extend(["hosts", "hostname"].map(|it| {
+                    (
+                        Path::new("/etc").join(it),
+                        Mount::Bind(self.folder.join(it)),
+                    )
+                }));
             }
         }
         let container = container.unwrap_or(&plain);
-        let node = rustix::system::uname()
-            .nodename()
-            .to_string_lossy()
-            .into_owned();
-        let hostname = container.hostname.clone().unwrap_or(node);
+        let hostname = hostname(container);
         let own = container
             .env
             .iter()

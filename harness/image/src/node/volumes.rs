@@ -35,6 +35,7 @@ pub(super) fn create(volume: &Path, seed: &Path, account: &Account) -> io::Resul
         return Ok(());
     }
     let new = volume.with_file_name(".new-volume");
+    volume.parent().map_or(Ok(()), layers::directory)?;
     layers::remove(&new)?;
     match seed.is_dir() {
         true => copy(seed, &new)?,

@@ -317,6 +317,19 @@ impl<'a> Excuses<'a> {
         stopped.map(|excuse| excuse.why.clone())
     }
 
+    /// Returns whether the system runs after the faults, but fails its health check or takes no writes, and was not restarted for it.
+    pub fn is_stuck(&self) -> bool {
+        let Health {
+            recovery,
+            writes,
+            restarts,
+            ..
+        } = self.health;
+        restarts.is_empty()
+            && (recovery.as_ref().is_some_and(|it| it.unwell.is_some())
+                || writes.as_ref().is_some_and(|it| !it.taken))
+    }
+
     /// Returns whether anything in this run could excuse an outage.
     pub fn knows_outages(&self) -> bool {
         let allowances = self.health.excused.iter().flat_map(|it| &it.allowances);

@@ -235,6 +235,17 @@ pub enum Remark {
     Retried(ProcessExit),
     /// More about the [`Standstill`] of an episode.
     Stalled(Stalled),
+    /// Something that changes no verdict.
+    Warning(Cause),
+    /// These nodes had not served since a fault of this kind, which leaves nothing behind. A restart has cured them.
+    Cured {
+        /// The nodes.
+        nodes: Vec<String>,
+        /// The kind of fault.
+        after: String,
+        /// The time at which that fault began.
+        since: Nanos,
+    },
     /// A step of a written story was not taken.
     Untold {
         /// The step, and the reason.
@@ -275,6 +286,8 @@ pub struct Health {
     pub stalled: Stalled,
     retried: Vec<ProcessExit>,
     untold: Option<String>,
+    warnings: Vec<Cause>,
+    cured: Option<(Vec<String>, String, Nanos)>,
 }
 
 impl Health {
@@ -288,6 +301,12 @@ impl Health {
                 Remark::Retried(exit) => health.retried.push(exit),
                 Remark::Stalled(it) => health.stalled = it,
                 Remark::Untold { why } => _ = health.untold.get_or_insert(why),
+                Remark::Warning(it) => health.warnings.push(it),
+                Remark::Cured {
+                    nodes,
+                    after,
+                    since,
+                } => health.cured = Some((nodes, after, since)),
                 Remark::Other => {}
             }
         }
@@ -359,6 +378,7 @@ pub fn judge(run: &Circumstances) -> Judged {
     if let Some(excuses) = Excuses::of(&run.health, &run.faults) {
         nodes::judge(&excuses, &run.meta.target, &mut judged);
         replicas::judge(&excuses, &mut judged);
+        judged.warnings.extend(run.health.warnings.clone());
         if let Some(data) = &run.health.data {
             data.judge(&mut judged);
         }

@@ -63,8 +63,8 @@ impl Outcome {
         self.findings.push(finding(
             (NO_RECOVERY, "recoverable"),
             format!("{node} does not serve after the faults"),
-            explanation,
-            (recovery.from, recovery.until),
+            explanation + &cure(excuses, &unwell.answer),
+            (onset(excuses, recovery.from), recovery.until),
         ));
         Vec::from_iter((!excuses.terms.fails_on(NO_RECOVERY)).then(|| node.clone()))
     }
@@ -122,8 +122,8 @@ impl Outcome {
         self.findings.push(finding(
             (NO_RECOVERY, "recoverable"),
             format!("{who} takes no writes after the faults"),
-            explanation,
-            (writes.from, writes.until),
+            explanation + &cure(excuses, answer),
+            (onset(excuses, writes.from), writes.until),
         ));
     }
 
@@ -230,6 +230,30 @@ impl Outcome {
         }
         names
     }
+}
+
+/// Returns the time at which an outage began: with the fault that has caused it, if a restart has shown that.
+fn onset(excuses: &Excuses<'_>, seen: Nanos) -> Nanos {
+    excuses.health.cured.as_ref().map_or(seen, |it| it.2)
+}
+
+/// Says that a restart has ended an outage in which clients got this answer, and how to allow that.
+fn cure(excuses: &Excuses<'_>, answer: &str) -> String {
+    let Some((nodes, kind, _)) = &excuses.health.cured else {
+        return String::new();
+    };
+    let phrases = answer
+        .split(|c: char| !c.is_alphabetic() && c != ' ')
+        .map(str::trim);
+    let says = phrases
+        .max_by_key(|it| it.len())
+        .filter(|it| !it.is_empty());
+    format!(
+        " A restart of {} cured this. If the system is meant to wait for one after the fault `{kind}`, add to its adapter: \
+         excuses: [{{ covers: outage, after: [{kind}],{} why: it must be restarted after an error }}]",
+        list(nodes),
+        String::from_iter(says.map(|it| format!(" says: '{it}',")))
+    )
 }
 
 /// Returns the nodes that have a reason not to serve at this time.

@@ -32,6 +32,8 @@ pub(super) struct Bench {
     /// others wrote.
     space: String,
     next_key: AtomicI64,
+    /// Whether the adapter is given the address of the node, and not that of a relay.
+    pub(super) is_direct: bool,
 }
 
 impl Bench {
@@ -56,13 +58,20 @@ impl Bench {
             workload,
             space: format!("s{first:x}"),
             next_key: AtomicI64::new(first),
+            is_direct: false,
         }
     }
 
-    /// Returns whether the adapter connects to a server. Only then is there a connection that a check can cut. A database that
-    /// the adapter opens as a file has no server and no port.
-    pub(super) fn has_server(&self) -> bool {
-        self.at.port != 0
+    /// Returns why no check can cut the adapter's connection, if that is so.
+    pub(super) fn uncut(&self) -> Option<String> {
+        match self.is_direct {
+            true => Some(format!(
+                "{}: it works only without schism's relay, as a client of a second port does",
+                super::NOT_TESTED
+            )),
+            false => (self.at.port == 0 || self.file.is_library())
+                .then(|| "there is no connection to cut".to_owned()),
+        }
     }
 
     /// Returns a key that was never written.
@@ -73,9 +82,15 @@ impl Bench {
     /// Creates a worker that reaches the node through its own proxy, which can drop data on purpose. The worker's client is
     /// opened on first use.
     pub(super) async fn worker(&self) -> io::Result<Worker> {
+        self.worker_at(self.is_direct).await
+    }
+
+    /// Creates a worker, which may go past its proxy.
+    pub(super) async fn worker_at(&self, is_direct: bool) -> io::Result<Worker> {
         let proxy = Proxy::to(&self.at).await?;
-        let node = Node::new("n1", &proxy.address.host);
-        let addresses = [(node.name.clone(), proxy.address.clone())];
+        let at = if is_direct { &self.at } else { &proxy.address };
+        let node = Node::new("n1", &at.host);
+        let addresses = [(node.name.clone(), at.clone())];
         let target = AdapterTarget::new(Arc::clone(&self.file), addresses, self.deadline)
             .in_space(&self.space)
             .complaining_into(self.complaints.clone());

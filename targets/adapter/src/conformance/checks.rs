@@ -113,15 +113,15 @@ pub(super) async fn all(
         false => skipped("it does not support cas"),
     });
     page.put(unknown_calls(&mut worker).await);
-    if bench.has_server() {
+    if let Some(why) = bench.uncut() {
+        for _ in 0..4 {
+            page.put(skipped(&why));
+        }
+    } else {
         page.put(deadline(bench).await);
         page.put(reconnects(bench, own.as_mut()).await);
         page.put(independent(bench).await);
         page.put(drills::lies(bench, (cas, &worker), own.as_mut()).await);
-    } else {
-        for _ in 0..4 {
-            page.put(skipped("there is no connection to cut"));
-        }
     }
     page.put(clean(bench, &[&worker]));
     page.put(throughput(bench, &mut worker).await);

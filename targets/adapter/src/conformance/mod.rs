@@ -90,11 +90,11 @@ pub struct Trial {
 pub fn conduct(trial: &Trial, tell: &mut dyn FnMut(&Checked)) -> Result<Vec<Checked>, String> {
     let (at, own) = match (&trial.at, &trial.file.launch) {
         (Some(at), _) => (at.clone(), None),
-        (None, Some(launch)) => {
+        (None, Some(launch)) if !trial.file.is_library() => {
             let node = start(&trial.file, launch)?;
             (node.address.clone(), Some(node))
         }
-        (None, None) => (trial.file.here(), None),
+        (None, _) => (trial.file.here(), None),
     };
     // Port 0 means that the database has no server, so there is nothing to wait for.
     if at.port != 0 {
@@ -158,11 +158,11 @@ fn checked(
         .build()
         .map_err(|e| format!("cannot start threads: {e}"))?;
     let (file, complaints) = (Arc::clone(&trial.file), trial.complaints.clone());
-    let bench = Bench::new(file, at, trial.deadline, complaints, trial.workload);
+    let mut bench = Bench::new(file, at, trial.deadline, complaints, trial.workload);
     Ok(runtime.block_on(async {
         if own.is_some() {
             // Ignore the result: if the adapter cannot read, the checks report this.
-            let _ = tokio::time::timeout(SETTLES, answers(&bench)).await;
+            let _ = tokio::time::timeout(SETTLES, settle(&mut bench)).await;
         }
         match trial.workload.name {
             REGISTER => checks::all(&bench, own, tell).await,
@@ -171,24 +171,44 @@ fn checked(
     }))
 }
 
-/// Waits until a new node can be prepared and read. The checks would otherwise blame the adapter for an election.
-async fn answers(bench: &Bench) {
-    let Ok(mut worker) = bench.worker().await else {
+/// Waits until a new node can be prepared and read. The checks would otherwise blame the adapter for an election. If the adapter works
+/// only with the node's own address, the bench does without its relay.
+async fn settle(bench: &mut Bench) {
+    let (Ok(mut relayed), Ok(mut direct)) = (bench.worker().await, bench.worker_at(true).await)
+    else {
         return;
     };
-    let scene = SCENES.iter().find(|it| it.workload == bench.workload.name);
-    while worker.client().await.is_ok() {
-        let answered = worker.prepare().await.is_ok()
-            && match (bench.workload.name, scene) {
-                (REGISTER, _) => matches!(worker.read(bench.key()).await, Outcome::Ok(_)),
-                (_, Some(scene)) => matches!(worker.say((scene.look)()).await, Outcome::Ok(_)),
-                (_, None) => true,
-            };
-        if answered {
-            return;
+    while answers(bench, &mut relayed).await != Some(true) {
+        match answers(bench, &mut direct).await {
+            Some(true) => {
+                bench.is_direct = answers(bench, &mut relayed).await != Some(true);
+                return;
+            }
+            Some(false) => tokio::time::sleep(Duration::from_millis(100)).await,
+            None => return,
         }
-        tokio::time::sleep(Duration::from_millis(100)).await;
     }
+    // Only the writes may go to the other port.
+    let fails = async |worker: &mut bench::Worker| {
+        !matches!(worker.write(bench.key(), 1).await, Outcome::Ok(_))
+    };
+    bench.is_direct = bench.workload.name == REGISTER
+        && fails(&mut relayed).await
+        && !fails(&mut direct).await
+        && fails(&mut relayed).await;
+}
+
+/// Returns whether the node answers a worker, or `None` if the adapter does not start.
+async fn answers(bench: &Bench, worker: &mut bench::Worker) -> Option<bool> {
+    worker.client().await.ok()?;
+    let scene = SCENES.iter().find(|it| it.workload == bench.workload.name);
+    let answered = worker.prepare().await.is_ok()
+        && match (bench.workload.name, scene) {
+            (REGISTER, _) => matches!(worker.read(bench.key()).await, Outcome::Ok(_)),
+            (_, Some(scene)) => matches!(worker.say((scene.look)()).await, Outcome::Ok(_)),
+            (_, None) => true,
+        };
+    Some(answered)
 }
 
 async fn listens(at: &Address, own: Option<&OwnNode>) -> Result<(), String> {

@@ -51,7 +51,7 @@ pub(super) async fn all(bench: &Bench, tell: &mut dyn FnMut(&Checked)) -> Vec<Ch
     });
     page.put(unknown_calls(&mut one).await);
     page.put(match scene {
-        _ if !bench.has_server() => skipped("there is no connection to cut"),
+        _ if bench.uncut().is_some() => skipped(bench.uncut().unwrap_or_default()),
         Some(scene) => lies(scene, bench, &one).await,
         None => skipped("none of its calls has an effect that a read could show"),
     });

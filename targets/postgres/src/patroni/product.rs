@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use control::Node;
 use kit::{
-    Caveat, Service,
+    Attaching, Caveat, ClientCertificate, Servers, Service,
     caveat::{LOSS, Limits, STALENESS},
 };
 use serde::{Deserialize, Serialize};
@@ -39,6 +39,17 @@ impl Options {
     }
 }
 
+fn watchdog() -> Caveat {
+    let watchdog = Caveat::new(
+        "there is no watchdog: a primary that was paused for over 20 s still answers until Patroni notices how much time has passed, as Patroni documents",
+    );
+    // The leader's lock may be some seconds old when the pause begins.
+    let expired = Limits::RECENT.lasting(15);
+    watchdog
+        .explains(STALENESS)
+        .when(&["pause", "freeze"], expired)
+}
+
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "patroni";
@@ -67,14 +78,7 @@ impl kit::Product for Product {
         }
         let patroni = Patroni::new(nodes, options.replication)?;
         let access = Arc::clone(&patroni.access);
-        let watchdog = Caveat::new(
-            "there is no watchdog: a primary that was paused for over 20 s still answers until Patroni notices how much time has passed, as Patroni documents",
-        );
-        // The leader's lock may be some seconds old when the pause begins.
-        let expired = Limits::RECENT.lasting(15);
-        let watchdog = watchdog
-            .explains(STALENESS)
-            .when(&["pause", "freeze"], expired);
+        let watchdog = watchdog();
         // Patroni may restart or replace a primary after any kind of fault.
         let known = match options.replication {
             Replication::Asynchronous => {
@@ -91,6 +95,33 @@ impl kit::Product for Product {
             product::SPACE,
             known,
         ))
+    }
+
+    const ATTACHES: bool = true;
+
+    const ATTACHING: Attaching = Attaching {
+        path: None,
+        ..crate::Product::ATTACHING
+    };
+
+    fn attached(options: Options, servers: Servers) -> Result<Service, String> {
+        Self::attached_as(options, servers, None)
+    }
+
+    fn attached_as(
+        options: Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
+        Ok(
+            crate::Product::attached_as(options.of_clients(), servers, certificate)?
+                .explaining(watchdog()),
+        )
+    }
+
+    fn failings(_: &Options, _: usize) -> kit::Failings {
+        // Patroni cannot replace a primary until its leader lock expires, 20 seconds after the last renewal.
+        kit::Failings::recovering_in(60).suspecting(crate::health::leads())
     }
 
     fn variant(options: &Options) -> Option<String> {

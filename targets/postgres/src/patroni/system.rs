@@ -141,12 +141,6 @@ impl System for Patroni {
         })
     }
 
-    /// Returns the time that a recovery may take. Patroni cannot replace a primary until the primary's leader lock expires,
-    /// which happens 20 seconds after the last renewal.
-    fn recovers_within(&self) -> Duration {
-        Duration::from_secs(60)
-    }
-
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let healthy = || self.healthy();
         let runs = || kit::all_run(cluster, self, &self.nodes);
@@ -175,10 +169,6 @@ impl System for Patroni {
 
     fn replicas(&self) -> Option<&dyn Replicas> {
         self.copies.several()
-    }
-
-    fn leads(&self) -> Vec<String> {
-        health::leads()
     }
 
     fn log_files(&self, _: &Node) -> Vec<String> {

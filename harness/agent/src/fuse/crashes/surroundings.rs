@@ -23,8 +23,8 @@ use super::link::Server;
 /// The upper folder of the node, and the folder with the overlays of images. `harness/lab/src/root.rs` must use the same paths.
 const CHANGES: &str = "/usr/lib/schism/changes";
 const LAYERS: &str = "/usr/lib/schism/layers";
-/// The folders in memory.
-const VOLATILE: [&str; 2] = ["/run", "/dev/shm"];
+/// The folders in memory, and the one that all nodes share.
+const VOLATILE: [&str; 3] = ["/run", "/dev/shm", "/usr/lib/schism/shared"];
 /// The folders that only schism writes.
 const OURS: [&str; 3] = ["/run/schism", "/run/schism-lab", "/opt/schism-releases"];
 /// The mark of a folder that hides the one in the lower layer.

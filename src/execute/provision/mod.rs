@@ -1,5 +1,8 @@
 //! Step 1 of a run: creates or finds the nodes, and determines which system runs on them. Nothing is deployed yet.
 
+mod housed;
+mod later;
+
 use std::{
     hash::{BuildHasher, RandomState},
     net::IpAddr,
@@ -14,17 +17,11 @@ use kit::{Deployment, Service};
 use lab::{Lab, LabConfig, LabError};
 use subject::{exit::Failure, passwords};
 
+use self::housed::{composed, contained, supervised};
+pub(crate) use self::later::Later;
 use crate::{
-    cluster::{
-        access::{Access, EngineHost},
-        housed::{Housed, Housing},
-        namespaces::Space,
-        needs, ownership,
-        supervisors::Supervisors,
-    },
-    config::{
-        At, Config, LabChoice, NodeSource, SeedChoice, SupervisedConfig, TlsChoice, read_adapter,
-    },
+    cluster::{access::Access, namespaces::Space, needs, ownership},
+    config::{At, Config, LabChoice, NodeSource, SeedChoice, read_adapter},
     containers,
     output::ui::Ui,
     process::current_exe::ourselves,
@@ -34,6 +31,9 @@ use crate::{
 
 /// The name prefix of the temporary directories for nodes on this machine. The process id of the run follows the prefix.
 pub(crate) const PLACE: &str = "schism-";
+
+/// The name of the data on servers that end with the run. The labs that try crash states must agree on it.
+const OURS: &str = "schism";
 
 /// The nodes of a run, and the system on them.
 pub(crate) struct Provisioned {
@@ -50,6 +50,8 @@ pub(crate) struct Provisioned {
     /// The record of the data that the run stores on existing servers. It is set only for a built-in target that is already
     /// running or that runs in containers.
     pub(crate) space: Option<Space>,
+    /// What can be learnt only from the running servers.
+    pub(crate) later: Later,
     /// The resources that must exist until the end of the run.
     pub(crate) held: Held,
 }
@@ -72,6 +74,7 @@ impl Provisioned {
             adapter: None,
             complaints: Complaints::default(),
             space: None,
+            later: Later::default(),
             held: Held::default(),
         }
     }
@@ -152,6 +155,7 @@ fn by_source(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provi
         (_, NodeSource::Composed) => composed(entry, config, ui),
         (TargetKind::Product, NodeSource::Attached) => served(config, ui),
         (TargetKind::Product, _) => product(entry, config, ui),
+        (TargetKind::Adapter, NodeSource::Attached) if !entry.has_own_calls() => served(config, ui),
         (TargetKind::Adapter, NodeSource::Attached) => attached(config, ui),
         (TargetKind::Adapter, _) => launched(config, ui),
     }
@@ -254,213 +258,53 @@ fn product(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provisi
 
 /// Prepares a built-in target on servers that are already running. Schism only sends calls to the servers, and injects no faults.
 fn served(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
-    let space = Space::new(&config.target);
+    let mut target = config.target.clone();
+    let adapter = registry::is_adapter(&target.adapter)
+        .then(|| adapter_file(config))
+        .transpose()?;
+    if target.at.is_empty() {
+        target
+            .at
+            .extend(adapter.iter().map(|it| At::from(it.here())));
+    }
+    let space = Space::new(&target);
     let service = space.service()?;
     ui.note(&format!(
         "{} is already running, so no faults are injected; this run writes only to {}, which is removed at the end",
         config.target.adapter, space.name
     ));
-    let nodes = config.target.at.iter().enumerate();
+    let nodes = target.at.iter().enumerate();
     let access = Access::Attached {
         nodes: nodes
             .map(|(i, at)| Node::new(format!("n{}", i + 1), &at.address.host))
             .collect(),
     };
     Ok(Provisioned {
+        adapter,
+        later: Later {
+            space: Some(space.clone()),
+            housing: None,
+        },
         space: Some(space),
         ..Provisioned::new(access.connect()?, access, service)
     })
 }
 
-/// Prepares a system that runs in containers. Schism does not install the system. It only sends calls to the system and injects
-/// faults into the containers.
-fn contained(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
-    let usual = usual_port(entry, config)?;
-    containers::guard_password(config)?;
-    let found = match &config.cluster.pods {
-        Some(pods) => containers::pods::find(config, pods, usual, place()?, ui)?,
-        None => containers::find(&config.cluster, usual, ui)?,
-    };
-    let nodes: Vec<Node> = found.containers.iter().map(|c| c.node().clone()).collect();
-    let at = nodes.iter().zip(&found.ports).map(|(node, port)| Address {
-        host: node.address.clone(),
-        port: *port,
-    });
-    let at: Vec<Address> = at.collect();
-    let access = Access::Containers {
-        nodes: found.containers.clone(),
-        clients: found.clients.clone(),
-        host: EngineHost::of(&config.cluster),
-    };
-    let cluster = match &found.pods {
-        // Faults on pods need no root.
-        Some(pods) => pods.cluster(),
-        None => {
-            let cluster = access.connect()?;
-            become_root(&cluster)?;
-            cluster
-        }
-    };
-    let own = found.pods.as_ref().map(|pods| pods.addresses());
-    let mut provisioned = housed(entry, config, (cluster, access), at, found.housing(), own)?;
-    provisioned.held._containers = found.started;
-    Ok(provisioned)
-}
-
-/// Prepares the members of a Compose file, to run on the nodes of a lab.
-fn composed(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
-    let members = containers::lab::Members::read(&config.cluster, usual_port(entry, config)?, ui)?;
-    let (access, lab) = nodes(config, ui, || Ok(()))?;
-    let cluster = access.connect()?;
-    have_tools(&cluster)?;
-    let housing = members.on(cluster.nodes())?;
-    let at = housing.addresses();
-    let mut provisioned = housed(
-        entry,
-        config,
-        (cluster, access),
-        at,
-        Arc::new(housing),
-        None,
-    )?;
-    (provisioned.space, provisioned.held._lab) = (None, lab);
-    Ok(provisioned)
-}
-
-/// Prepares a system that a supervisor runs on the user's hosts. Schism does not install the system, and does not touch its files.
-fn supervised(
-    entry: &RegisteredTarget,
-    config: &Config,
-    described: &SupervisedConfig,
-    ui: &Ui,
-) -> Result<Provisioned, Failure> {
-    let mut at = Vec::from_iter(config.target.at.iter().map(|at| at.address.clone()));
-    if entry.kind == TargetKind::Adapter {
-        at = plain_addresses(config)?;
+/// Returns the number of servers, if the target or its Compose file sets it.
+pub(crate) fn fixed_size(config: &Config) -> Option<u8> {
+    let entry = registry::find(&config.target.adapter).filter(|it| it.needs_cluster())?;
+    match config.source {
+        NodeSource::Composed => Some(
+            containers::lab::Project::read(config, usual_port(entry, config).ok()?)
+                .ok()?
+                .sizes()[0],
+        ),
+        _ => entry
+            .adapter_file(&config.target.options)?
+            .ok()?
+            .is_library()
+            .then_some(1),
     }
-    if at.is_empty() {
-        containers::guard_password(config)?;
-    }
-    let usual = usual_port(entry, config)?;
-    let (access, lab) = nodes(config, ui, || Ok(()))?;
-    let cluster = access.connect()?;
-    become_root(&cluster)?;
-    have_tools(&cluster)?;
-    if at.is_empty() {
-        at.extend(cluster.nodes().iter().map(|node| Address {
-            host: node.address.clone(),
-            port: described.port.unwrap_or(usual),
-        }));
-    }
-    if at.len() != cluster.nodes().len() {
-        return Err(Failure::usage(format!(
-            "target.at: give one address for each of the {} hosts, in their order, or none",
-            cluster.nodes().len()
-        )));
-    }
-    let servers = Supervisors::find(described, &cluster, at.iter().map(|at| at.port), ui)?;
-    if !described.allow_faults {
-        ui.note("no faults are injected, because cluster.supervised.allow_faults is not set");
-    }
-    let mut provisioned = housed(
-        entry,
-        config,
-        (cluster, access),
-        at,
-        Arc::new(servers),
-        None,
-    )?;
-    provisioned.held._lab = lab;
-    Ok(provisioned)
-}
-
-/// Prepares a system that `housing` runs. Clients reach its nodes at the addresses `at`. If these exist only while this process
-/// runs, `own` has the lasting ones.
-fn housed(
-    entry: &RegisteredTarget,
-    config: &Config,
-    (cluster, access): (Cluster, Access),
-    at: Vec<Address>,
-    housing: Arc<dyn Housing>,
-    own: Option<Vec<std::net::SocketAddr>>,
-) -> Result<Provisioned, Failure> {
-    let file = match entry.kind {
-        TargetKind::Adapter => Some(adapter_file(config)?),
-        TargetKind::Embedded | TargetKind::Product | TargetKind::Program => None,
-    };
-    // The labs that try crash states must agree on the names of the data.
-    let is_ours = housing.is_ours();
-    let around = |system: &Arc<dyn System>, each| -> Arc<dyn System> {
-        Arc::new(Housed {
-            system: Arc::clone(system),
-            each,
-            housing,
-        })
-    };
-    let nodes = cluster.nodes().to_vec();
-    let names = nodes.iter().map(|node| node.name.clone());
-    let provisioned = match &file {
-        Some(file) => {
-            let system = Attached::named(Arc::clone(file), names.zip(at));
-            let target = AdapterTarget::new(
-                Arc::clone(file),
-                system.addresses().clone(),
-                config.run.op_timeout.0,
-            );
-            let complaints = target.complaints();
-            let system: Arc<dyn System> = Arc::new(system);
-            let each = vec![Arc::clone(&system)];
-            let around = around(&system, each);
-            Provisioned {
-                service: match is_ours {
-                    true => target.service(around),
-                    false => target.keys_from(fresh_keys()).service(around),
-                },
-                cluster,
-                access,
-                adapter: Some(Arc::clone(file)),
-                complaints,
-                space: None,
-                held: Held::default(),
-            }
-        }
-        None => {
-            let mut target = config.target.clone();
-            if target.at.is_empty() {
-                target.at = at.into_iter().map(At::from).collect();
-                // By default, connections to containers are not encrypted, because they usually stay on this machine. The same
-                // default applies to pods and to other hosts. This cannot expose a password by accident: if a password would leave
-                // this machine, `guard_password` has already required the user to choose whether to encrypt.
-                if !target.login.has_certificates() {
-                    target.login.tls.get_or_insert(TlsChoice::Off);
-                }
-            }
-            let names: Vec<String> = names.collect();
-            let mut space = Space::new(&target).named(names.clone());
-            if is_ours {
-                space.name = "schism".to_owned();
-            }
-            let service = space.service()?;
-            let around = around(service.system(), space.each()?);
-            if let Some(own) = own {
-                // Clients reach pods at temporary addresses that exist only while this process runs. But cleanup may happen after
-                // this process has ended, and uses `space` to find the run's data. So `space` must hold the pods' own addresses.
-                let own = own.into_iter().map(|at| Address {
-                    host: at.ip().to_string(),
-                    port: at.port(),
-                });
-                target.at = own.map(At::from).collect();
-                let name = std::mem::take(&mut space.name);
-                space = Space::new(&target).named(names);
-                space.name = name;
-            }
-            Provisioned {
-                space: Some(space),
-                ..Provisioned::new(cluster, access, service.on(around))
-            }
-        }
-    };
-    Ok(provisioned)
 }
 
 /// Returns the port at which a target usually serves clients.
@@ -481,23 +325,40 @@ fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     become_root(&cluster)?;
     have_tools(&cluster)?;
     let system = launchable(&file, cluster.nodes())?;
-    let target = AdapterTarget::new(
-        Arc::clone(&file),
-        system.addresses(),
-        config.run.op_timeout.0,
-    );
-    Ok(Provisioned {
-        cluster,
-        access,
-        complaints: target.complaints(),
-        service: target.service(Arc::new(system)),
-        adapter: Some(file),
-        space: None,
-        held: Held {
-            _lab: lab,
-            ..Held::default()
-        },
-    })
+    let mut provisioned = match file.client() {
+        Some(_) => {
+            containers::guard_password(config)?;
+            let at = Vec::from_iter(
+                cluster
+                    .nodes()
+                    .iter()
+                    .map(|it| system.addresses()[&it.name].clone()),
+            );
+            let space = Space::on(&config.target, cluster.nodes(), at).called(OURS);
+            let service = space.service()?.on(Arc::new(system.asking(space.each()?)));
+            Provisioned {
+                later: Later {
+                    space: Some(space),
+                    housing: None,
+                },
+                ..Provisioned::new(cluster, access, service)
+            }
+        }
+        None => {
+            let target = AdapterTarget::new(
+                Arc::clone(&file),
+                system.addresses(),
+                config.run.op_timeout.0,
+            );
+            let complaints = target.complaints();
+            Provisioned {
+                complaints,
+                ..Provisioned::new(cluster, access, target.service(Arc::new(system)))
+            }
+        }
+    };
+    (provisioned.adapter, provisioned.held._lab) = (Some(file), lab);
+    Ok(provisioned)
 }
 
 /// Prepares the user's own database on servers that are already running. Schism only sends calls to it, and injects no faults.
@@ -532,6 +393,7 @@ fn attached(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
         service: target.keys_from(first).service(Arc::new(system)),
         adapter: Some(file),
         space: None,
+        later: Later::default(),
         held: Held::default(),
     })
 }
@@ -576,7 +438,16 @@ pub(crate) fn adapter_file(config: &Config) -> Result<Arc<AdapterFile>, Failure>
             entry.name
         )));
     }
-    file.map(Arc::new)
+    match file? {
+        file if !file.is_library() || config.is_attached() => Ok(Arc::new(file)),
+        file if config.source == NodeSource::Machines && config.cluster.nodes.is_empty() => {
+            Ok(Arc::new(file.on_nodes()))
+        }
+        file => Err(Failure::usage(format!(
+            "{} is a library, which gets faults only in a lab: use --lab 1",
+            file.name
+        ))),
+    }
 }
 
 /// Returns the executable that the nodes need for an adapter's database: the first word of the launch command. Returns `None` if a
@@ -601,6 +472,12 @@ pub(crate) fn system(
 }
 
 fn launchable(file: &Arc<AdapterFile>, nodes: &[Node]) -> Result<Launched, Failure> {
+    if file.is_library() && nodes.len() > 1 {
+        return Err(Failure::usage(format!(
+            "{} is a library, which has one node: use --lab 1",
+            file.name
+        )));
+    }
     Launched::on(Arc::clone(file), nodes.to_vec()).map_err(Failure::usage)
 }
 

@@ -1,0 +1,254 @@
+//! Tells what each container of a Compose file is to the system, and at which port a member serves. Nothing runs yet, so names and
+//! settings are all there is to go by. The user's word comes first.
+
+use std::collections::BTreeSet;
+
+use regex::Regex;
+
+use super::{Part, Role, Sought, service::Condition};
+use crate::containers::{
+    inspect::Found,
+    members::{self, Choice},
+};
+
+/// Words for a server that belongs to a system, but does not serve its data.
+const HELPERS: &str = "arbiter coordinator controller sentinel witness";
+/// The same, unless it is the system under test.
+const COORDINATORS: [(&str, &str); 3] = [
+    ("etcd", "etcd"),
+    ("zookeeper", "zookeeper zoo zk"),
+    ("consul", "consul"),
+];
+/// Words for a tool that only uses the system.
+const TOOLS: &str = "admin app backup box cli client commander connect console consumer dashboard exporter express insight manager \
+    producer redisinsight rest schema ui web";
+/// Words for a server with a copy of the data.
+const COPIES: &str = "follower leader master primary replica secondary slave standby";
+
+fn has_word(text: &str, words: &str) -> bool {
+    members::words(text).any(|word| words.split(' ').any(|it| it == word))
+}
+
+impl Part {
+    /// Returns its name and that of its image.
+    fn title(&self) -> String {
+        format!(
+            "{} {}",
+            self.service.name,
+            self.service
+                .found(false)
+                .image()
+                .rsplit('/')
+                .next()
+                .unwrap_or_default()
+        )
+    }
+
+    fn is_helper(&self, sought: &Sought) -> bool {
+        let roles = self
+            .carried
+            .container
+            .env
+            .iter()
+            .filter(|it| it.0.ends_with("PROCESS_ROLES"));
+        // A controller of Kafka may be a broker, too.
+        if let Some((_, roles)) = roles.last() {
+            return !roles.contains("broker");
+        }
+        has_word(&self.title(), HELPERS)
+            || ["-sentinel ", "--configsvr", "--shardsvr"]
+                .iter()
+                .any(|it| (self.command() + " ").contains(it))
+            || COORDINATORS
+                .iter()
+                .any(|it| it.0 != sought.system && has_word(&self.service.name, it.1))
+    }
+
+    fn is_named(&self, name: &str) -> bool {
+        let name = name.split(':').next().unwrap_or_default();
+        self.service.name == name || self.service.label() == name
+    }
+}
+
+/// Gives each container its role, and each member its port.
+pub(super) fn assign(all: &mut [Part], sought: &Sought) -> Result<(), String> {
+    if let Some(name) = sought
+        .members
+        .iter()
+        .chain(&sought.companions)
+        .find(|name| !all.iter().any(|it| it.is_named(name)))
+    {
+        let names = Vec::from_iter(all.iter().map(|it| it.service.label()));
+        return Err(format!(
+            "there is no service {name}; it has {}",
+            names.join(", ")
+        ));
+    }
+    let running = Vec::from_iter(all.iter().map(|it| it.service.found(false)));
+    let has_namesake = |at: usize| {
+        running
+            .iter()
+            .filter(|it| members::namesakes(it, &running[at]))
+            .count()
+            > 1
+    };
+    // One that waits for others and has no port may be there to prepare them.
+    let may_end = |at: usize, it: &Part| {
+        it.service.has("depends_on")
+            && !it.service.has("ports")
+            && !has_namesake(at)
+            && !it.command().is_empty()
+    };
+    let found = Vec::from_iter(
+        all.iter()
+            .enumerate()
+            .map(|(at, it)| it.service.found(may_end(at, it))),
+    );
+    let is_set_up = |part: &Part| {
+        all.iter().any(|it| {
+            it.service.dependencies().get(&part.service.name) == Some(&Condition::Completed)
+        }) || members::is_named_set_up(&part.service.name) && !part.service.has("ports")
+    };
+    let is_companion = |part: &Part| sought.companions.iter().any(|it| part.is_named(it));
+    let mut pool = Vec::from_iter(all.iter().zip(&found));
+    let stem = sought.system.get(..5).unwrap_or(&sought.system);
+    let wishes: [&dyn Fn(&Part, &Found) -> bool; 4] = [
+        &|it, _| !is_set_up(it) && !is_companion(it),
+        &|it, found| found.publishes(sought.port) || !it.is_helper(sought),
+        &|it, found| found.publishes(sought.port) || !has_word(&it.title(), TOOLS),
+        &|it, found| {
+            found.exposed_ports().contains(&sought.port)
+                || found.publishes(sought.port)
+                || it.title().contains(stem)
+        },
+    ];
+    let is_wished = |pool: &[(&Part, &Found)], wish: &dyn Fn(&Part, &Found) -> bool| {
+        pool.iter()
+            .any(|it| wish(it.0, it.1) && !members::is_proxy(it.1))
+    };
+    let mut servers = Vec::new();
+    for wish in wishes {
+        servers.clone_from(&pool);
+        if is_wished(&pool, wish) {
+            pool.retain(|it| wish(it.0, it.1));
+        }
+    }
+    // A server may lack the hint that its peers have.
+    servers.retain(|it| {
+        pool.iter()
+            .any(|hinted| hinted.1.image() == it.1.image() || members::namesakes(hinted.1, it.1))
+    });
+    let named = |part: &Part| sought.members.iter().find(|it| part.is_named(it));
+    let mut choice = match sought.members.is_empty() {
+        true => choose(
+            &Vec::from_iter(servers.iter().map(|it| it.1.clone())),
+            sought.port,
+            sought.size,
+        )?,
+        false => Choice::named(
+            all.iter()
+                .zip(&found)
+                .filter(|it| named(it.0).is_some())
+                .map(|it| it.1.clone())
+                .collect(),
+        ),
+    };
+    let is_chosen = |choice: &Choice, one: &Found| choice.members.iter().any(|it| it.id == one.id);
+    for (part, one) in servers.into_iter().filter(|_| sought.members.is_empty()) {
+        let is_peer = |it: &Found| {
+            it.image() == one.image()
+                && (members::namesakes(it, one) || has_word(&part.service.name, COPIES))
+        };
+        if !is_chosen(&choice, one) && choice.members.iter().any(is_peer) {
+            choice.members.push(one.clone());
+        }
+    }
+    let chosen = Vec::from_iter(all.iter().zip(&found).filter(|it| is_chosen(&choice, it.1)));
+    let mut roles = Vec::new();
+    for (part, one) in all.iter().zip(&found) {
+        let is_used = chosen
+            .iter()
+            .any(|it| it.0.needs.contains(&part.service.name) || it.0.calls(part));
+        let is_akin = chosen.iter().any(|it| it.1.image() == one.image())
+            && !has_word(&part.service.name, TOOLS);
+        roles.push(match () {
+            () if is_chosen(&choice, one) => (
+                Role::Member,
+                port(
+                    part,
+                    named(part),
+                    choice.port(one, sought.port),
+                    sought.port,
+                )?,
+            ),
+            () if is_companion(part) => (Role::Companion, 0),
+            () if is_set_up(part) => (Role::SetUp, 0),
+            () if is_used || (is_akin || part.is_helper(sought)) && !members::is_proxy(one) => {
+                (Role::Companion, 0)
+            }
+            () => (Role::Other, 0),
+        });
+    }
+    all.iter_mut()
+        .zip(roles)
+        .for_each(|(it, role)| (it.role, it.port) = role);
+    Ok(())
+}
+
+/// Chooses the members. In doubt, they are the containers of the image that has as many as the lab has nodes, or else the most.
+fn choose(all: &[Found], usual: u16, size: Option<usize>) -> Result<Choice, String> {
+    let chosen = Choice::among(all, usual)
+        .ok()
+        .filter(|it| !it.members.is_empty());
+    let images = BTreeSet::from_iter(all.iter().map(Found::image));
+    let groups = images.into_iter().map(|image| {
+        Vec::from_iter(
+            all.iter()
+                .filter(|it| it.image() == image && !members::sets_up(it, all, usual))
+                .cloned(),
+        )
+    });
+    let rank = |group: &Vec<Found>| (Some(group.len()) == size, group.len());
+    let mut groups = Vec::from_iter(groups.filter(|it| !it.is_empty()));
+    groups.sort_by_key(rank);
+    match (chosen, groups.pop(), groups.pop()) {
+        (Some(choice), ..) => Ok(choice),
+        (None, Some(best), next) if next.as_ref().map(rank) < Some(rank(&best)) => {
+            Ok(Choice::named(best))
+        }
+        _ => Err("cannot tell which services are the members of the system; name them with --members A,B,C".to_owned()),
+    }
+}
+
+/// Returns the port of a member. The user may have `named` it as `SERVICE:PORT`, and its `ports` have `suggested` one.
+fn port(
+    part: &Part,
+    named: Option<&String>,
+    suggested: Result<u16, String>,
+    usual: u16,
+) -> Result<u16, String> {
+    const STATED: &str = r"(?mi)(?:--port|^port|^clientPort|^PGPORT|^(?:REDIS|VALKEY|MONGODB|POSTGRESQL|ZOO)_PORT(?:_NUMBER)?|_CLIENT_PORT|listen.client.urls\W+http[^,\s]*)[ =:]+(\d+)";
+    if let Some((name, port)) = named.and_then(|it| it.split_once(':')) {
+        return port
+            .parse()
+            .ok()
+            .filter(|it| *it > 0)
+            .ok_or_else(|| format!("{name}: {port:?} is no port"));
+    }
+    let stated = Regex::new(STATED)
+        .expect("the pattern is valid")
+        .captures(&part.settings)
+        .and_then(|it| it[1].parse().ok());
+    let is_listed = ["ports", "expose"]
+        .iter()
+        .flat_map(|it| part.service.ports(it))
+        .any(|it| it.0 == usual);
+    // A script may name the port of another server, and `port 0` stands beside a port for TLS.
+    let stated = stated.filter(|it| {
+        *it > 0
+            && (!is_listed
+                || suggested != Ok(usual)
+                || part.service.ports("ports").iter().any(|port| port.0 == *it))
+    });
+    Ok(stated.or(suggested.ok()).unwrap_or(usual))
+}

@@ -1,0 +1,164 @@
+//! Finds out which workloads of a built-in client an adapter's server can serve. It may speak only a part of the protocol.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use control::Node;
+use generator::Seed;
+use kit::Service;
+use runner::{Counters, RunClock, StopToken, store::Store};
+use subject::{Listener, clients::Setup, exit::Failure};
+
+use super::{provision::Provisioned, stage, start::HEALTHY};
+use crate::{
+    config::{Config, WorkloadName},
+    output::ui::Ui,
+    registry,
+};
+
+/// The time for which each workload runs.
+const TIME: Duration = Duration::from_secs(2);
+/// The number of calls of one kind that must have failed, without one that succeeded.
+const FAILURES: u64 = 5;
+
+/// Starts the servers, tries each workload without faults, and stops them. Returns for each the reason why it is not served.
+pub(crate) fn audition(
+    config: &Config,
+    nodes: &Provisioned,
+    ui: &Ui,
+) -> Result<BTreeMap<&'static str, Option<String>>, Failure> {
+    let (cluster, system) = (&nodes.cluster, nodes.service.system());
+    let space = nodes
+        .later
+        .space
+        .as_ref()
+        .expect("an adapter with a client has a space");
+    system.install(cluster)?;
+    let ready = system
+        .start(cluster)
+        .and_then(|()| system.await_healthy(cluster, HEALTHY))
+        .map_err(Failure::from);
+    let tried = ready.and_then(|()| {
+        let one = |(number, name)| {
+            let service = space
+                .clone()
+                .called(&format!("{}_{number}", space.name))
+                .service()?;
+            let why = unserved(
+                config,
+                name,
+                (&service, cluster.members()),
+                ui.muted().into(),
+            );
+            if let Err(e) = service.system().stop(cluster)
+                && nodes.space.is_some()
+            {
+                ui.warn(&e.to_string());
+            }
+            Ok((name, why?))
+        };
+        nodes
+            .service
+            .workloads()
+            .into_iter()
+            .enumerate()
+            .map(one)
+            .collect()
+    });
+    let stopped = system.stop(cluster);
+    tried.and_then(|all| Ok(stopped.map(|()| all)?))
+}
+
+/// Leaves out the workloads that the server cannot serve, and names them.
+pub(super) fn served(
+    config: &Config,
+    nodes: &Provisioned,
+    ui: &Ui,
+) -> Result<Vec<String>, Failure> {
+    let (system, mut served) = (registry::name_of(&config.target.adapter), Vec::new());
+    for (name, why) in audition(config, nodes, ui)? {
+        match why {
+            Some(why) => ui.warn(&format!(
+                "the workload {name} is left out, because {system} cannot serve it: {why}"
+            )),
+            None => served.push(name.to_owned()),
+        }
+    }
+    match served.is_empty() {
+        true => Err(Failure::usage(format!(
+            "{system} serves no workload of its client"
+        ))),
+        false => Ok(served),
+    }
+}
+
+fn unserved(
+    config: &Config,
+    name: &'static str,
+    (service, nodes): (&Service, &[Node]),
+    ui: Arc<Ui>,
+) -> Result<Option<String>, Failure> {
+    let subject = subject::named(name)?;
+    let (driven, settings) = subject
+        .workload
+        .map(|it| it.driven)
+        .zip(config.workloads.of(WorkloadName(name)))
+        .expect("a client serves it");
+    let lacks = match driven.prepare_within(service, &settings, nodes, TIME * 3) {
+        Ok(lacks) => lacks,
+        Err(failure) => return Ok(Some(failure.message)),
+    };
+    let broken =
+        |e: std::io::Error| Failure::infrastructure(format!("cannot try the workload {name}: {e}"));
+    let (place, runtime) = (
+        tempfile::tempdir().map_err(broken)?,
+        tokio::runtime::Runtime::new().map_err(broken)?,
+    );
+    let now = chrono::Utc::now();
+    let (dir, counters) = (
+        Store::open(place.path())?.create(name, "none", now, &runner::store::run_suffix(now, 0))?,
+        Counters::new(),
+    );
+    runtime.block_on(async {
+        let mut clients = driven.open(Setup {
+            service,
+            settings: &settings,
+            lacks,
+            seed: Seed(1),
+            expect: service.promise(name).unwrap_or((subject.expects)()[0]),
+            clients: nodes.len(),
+            rate: "100/s".parse().expect("a rate"),
+            reads: config.run.reads,
+            time: TIME,
+            settle: TIME,
+            nodes: nodes.to_vec(),
+            limits: stage::limits(config, service),
+            clock: RunClock::start(),
+            dir: &dir,
+            counters: &counters,
+            ui: &(ui as Arc<dyn Listener>),
+            fail_fast: None,
+            long_after: u64::MAX,
+            sifted: Default::default(),
+            past: None,
+        })?;
+        clients.work(&StopToken::new(), TIME + stage::SLACK).await?;
+        Ok::<_, Failure>(clients.close().await?)
+    })?;
+    let (seen, mut calls) = (counters.snapshot(), BTreeMap::<_, (u64, u64)>::new());
+    for ((call, _), outcomes) in &seen.by {
+        let sum = calls.entry(call).or_default();
+        *sum = (sum.0 + outcomes.ok, sum.1 + outcomes.total());
+    }
+    // A refusal that belongs to the workload, such as that of a compare-and-set, has no words of the server.
+    let error = seen
+        .errors
+        .values()
+        .filter(|it| !it.example.is_empty())
+        .max_by_key(|it| it.count);
+    let failing = calls
+        .into_iter()
+        .find(|(_, (ok, all))| *ok == 0 && (*all >= FAILURES || seen.outcomes.ok == 0));
+    Ok(failing
+        .zip(error)
+        .map(|((call, _), error)| format!("every {call} failed: {}", error.example)))
+}

@@ -1,0 +1,161 @@
+//! `--dry-run`: refuses what a run would refuse whatever its nodes answer. No node is created, and nothing is sent to a server.
+
+use std::{path::Path, sync::Arc};
+
+use adapter::{AdapterTarget, Address};
+use control::{Cluster, Command, Error, Node, Output, Remote, System};
+use kit::Service;
+use nemesis::preflight;
+use subject::exit::Failure;
+
+use super::{provision, refuse};
+use crate::{
+    cluster::housed::Housed,
+    config::{Config, LabChoice, NodeSource},
+    containers::lab::Project,
+    registry::{self, RegisteredTarget, TargetKind},
+};
+
+/// Returns the lines that describe the containers of a Compose file, if the run has one. A hunt may not have its workload yet.
+pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>, Failure> {
+    let Some(entry) = registry::find(&config.target.adapter).filter(|it| it.needs_cluster()) else {
+        return Ok(Vec::new());
+    };
+    let (usual, mut lines) = (provision::usual_port(entry, config)?, Vec::new());
+    let served = |service: &Service| {
+        if has_workload {
+            refuse::unserved(config, service)
+        } else {
+            Ok(())
+        }
+    };
+    let (cluster, service) = match (config.source, &config.cluster.lab) {
+        (NodeSource::Composed, _) => {
+            let mut project = Project::read(config, usual)?;
+            let service = clients(entry, config, unasked(project.sizes()[0]).nodes())?;
+            served(&service)?;
+            let is_root = rustix::process::geteuid().is_root();
+            if is_root {
+                project.fetch(&|_| ())?;
+            }
+            lines.extend(project.cast().into_iter().chain(project.lost()));
+            if !is_root {
+                lines.push(
+                    "the images and the faults were not checked, because unpacking needs root"
+                        .to_owned(),
+                );
+                return Ok(lines);
+            }
+            let housing = project.on(&unasked(lab::MAX_NODES))?;
+            let (cluster, system) = (housing.cluster(), Arc::clone(service.system()));
+            let housed = Housed {
+                system,
+                each: Vec::new(),
+                members: cluster.members().to_vec(),
+                housing: Arc::new(housing),
+            };
+            (cluster, service.on(Arc::new(housed)))
+        }
+        (NodeSource::Machines, Some(LabChoice::Nodes(count))) => {
+            let cluster = unasked(*count);
+            let service = match entry.service(&config.target.options, cluster.nodes().to_vec()) {
+                Some(service) => service?,
+                None => clients(entry, config, cluster.nodes())?.on(provision::system(
+                    entry,
+                    config,
+                    cluster.nodes(),
+                )?),
+            };
+            (cluster, service)
+        }
+        (NodeSource::Machines, _) if entry.kind == TargetKind::Adapter => {
+            return provision::system(entry, config, &[]).map(|_| lines);
+        }
+        _ => return Ok(lines),
+    };
+    served(&service)?;
+    refuse::misspelt(&service)?;
+    faults(config, &cluster, &**service.system()).map(|()| lines)
+}
+
+/// Returns the clients for servers that the target does not start. They get port 0 of this machine, at which nothing can listen.
+fn clients(entry: &RegisteredTarget, config: &Config, nodes: &[Node]) -> Result<Service, Failure> {
+    let nowhere = vec![
+        Address {
+            host: "127.0.0.1".to_owned(),
+            port: 0
+        };
+        nodes.len()
+    ];
+    if !entry.has_own_calls() {
+        let at = kit::Server::on_each(&registry::placeholders(nodes.len()), 0);
+        return entry.attached(
+            &config.target.options,
+            kit::Servers {
+                at,
+                login: kit::Login::default(),
+                space: "schism".to_owned(),
+            },
+            None,
+        );
+    }
+    let file = provision::adapter_file(config)?;
+    let system = adapter::Attached::new(Arc::clone(&file), &nowhere);
+    Ok(
+        AdapterTarget::new(file, system.addresses().clone(), config.run.op_timeout.0)
+            .service(Arc::new(system)),
+    )
+}
+
+fn faults(config: &Config, cluster: &Cluster, system: &dyn System) -> Result<(), Failure> {
+    let mut faults = config.faults.clone();
+    faults.0.retain(|track| !track.optional);
+    // The real program would be read and packed for the nodes.
+    let mut refusals = preflight(&faults, cluster, system, Path::new("/dev/null"))
+        .err()
+        .unwrap_or_default();
+    refusals.retain(|it| !it.why.contains(UNASKED));
+    match refusals.is_empty() {
+        true => Ok(()),
+        false => Err(refuse::unsupported(system, &refusals)),
+    }
+}
+
+/// Returns a cluster that does not exist. Links to loopback cannot be cut, so it has addresses for documentation (RFC 5737).
+fn unasked(count: u8) -> Cluster {
+    let remote = |n| {
+        Arc::new(Unasked(Node::new(format!("n{n}"), format!("192.0.2.{n}")))) as Arc<dyn Remote>
+    };
+    Cluster::new(
+        (1..=count).map(remote).collect(),
+        vec!["192.0.2.254".to_owned()],
+    )
+}
+
+/// A node that does not exist yet. Each of its answers is an error with the reason [`UNASKED`].
+struct Unasked(Node);
+
+const UNASKED: &str = "a dry run asks no node";
+
+impl Remote for Unasked {
+    fn node(&self) -> &Node {
+        &self.0
+    }
+
+    fn exec(&self, _: &Command) -> Result<Output, Error> {
+        let (node, address, reason) = (self.0.name.clone(), String::new(), UNASKED.to_owned());
+        Err(Error::Unreachable {
+            node,
+            address,
+            reason,
+        })
+    }
+
+    fn upload(&self, _: &[u8], to: &str, _: u32) -> Result<(), Error> {
+        self.exec(&Command::new([to])).map(drop)
+    }
+
+    fn download(&self, from: &str, _: &Path, _: u64) -> Result<u64, Error> {
+        self.exec(&Command::new([from])).map(|_| 0)
+    }
+}

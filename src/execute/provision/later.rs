@@ -1,0 +1,59 @@
+//! What a run learns only once its servers run: their settings, and which companions have stayed.
+
+use std::sync::Arc;
+
+use control::Cluster;
+use kit::Service;
+use reports::RunMeta;
+use subject::exit::Failure;
+
+use crate::{
+    cluster::{housed::Housing, namespaces::Space},
+    config::Config,
+    output::ui::Ui,
+};
+
+#[derive(Clone, Default)]
+pub(crate) struct Later {
+    /// The way to the servers, if their settings are not those that a built-in target gives them.
+    pub(crate) space: Option<Space>,
+    pub(super) housing: Option<Arc<dyn Housing>>,
+}
+
+impl Later {
+    /// Brings a cluster and its service up to date. The servers must be healthy.
+    pub(crate) fn learn(
+        &self,
+        cluster: &mut Cluster,
+        service: &mut Service,
+    ) -> Result<(), Failure> {
+        if let Some(space) = &self.space {
+            service.learn(space.service()?);
+        }
+        if let Some(housing) = &self.housing {
+            *cluster = cluster.with_companions(|it| !housing.is_done(it));
+            housing
+                .warnings()
+                .into_iter()
+                .for_each(|it| service.warn(it));
+        }
+        Ok(())
+    }
+
+    /// Writes into the record of a run what it has learnt, and shows the warnings.
+    pub(crate) fn tell(config: &Config, service: &Service, meta: &mut RunMeta, ui: &Ui) {
+        let usual = subject::named(config.workload.0)
+            .ok()
+            .map(|it| (it.expects)()[0]);
+        let promise = config
+            .expect
+            .of(config.workload)
+            .or(service.promise(config.workload.0))
+            .or(usual);
+        (meta.expectation, meta.caveats) = (
+            promise.unwrap_or_default().to_owned(),
+            service.caveats().to_vec(),
+        );
+        service.warnings().iter().for_each(|it| ui.warn(&it.text));
+    }
+}
