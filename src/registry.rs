@@ -409,6 +409,12 @@ impl RegisteredTarget {
         own.iter()
             .copied()
             .chain(workload.map(|it| ("workload", it)))
+            // A library has no election to wait for.
+            .chain(
+                self.file
+                    .filter(|it| it.is_library())
+                    .map(|_| ("run.settle", "3s")),
+            )
             .collect()
     }
 

@@ -146,7 +146,7 @@ impl Harm {
             Self::Lost => "Acknowledged data is lost",
             Self::TakenBack => "Data that was read is taken back",
             Self::Diverged => "Replicas differ",
-            Self::Half => "Half a transaction is seen",
+            Self::Half => "A part of a transaction is missing",
             Self::Twice => "A write takes effect twice",
             Self::Invented => "Data is read that nobody has committed",
             Self::Stale => "A read returns stale data",

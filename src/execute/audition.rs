@@ -54,7 +54,10 @@ pub(crate) fn audition(
             {
                 ui.warn(&e.to_string());
             }
-            Ok((name, why?))
+            Ok((
+                name,
+                why?.map(|it| reports::escape::inert(it.lines().next().unwrap_or_default(), 300)),
+            ))
         };
         nodes
             .service
@@ -158,7 +161,7 @@ fn unserved(
     let failing = calls
         .into_iter()
         .find(|(_, (ok, all))| *ok == 0 && (*all >= FAILURES || seen.outcomes.ok == 0));
-    Ok(failing
-        .zip(error)
-        .map(|((call, _), error)| format!("every {call} failed: {}", error.example)))
+    Ok(failing.zip(error).map(|((call, _), error)| {
+        format!("no {call} succeeded; the server said: {}", error.example)
+    }))
 }

@@ -75,6 +75,7 @@ impl Mark {
         }
     }
 
+    #[cfg(feature = "agent")]
     pub(crate) fn is_documented(&self) -> bool {
         self.documented == Some(true)
     }

@@ -68,7 +68,8 @@ pub(super) fn attached(
 ) -> Result<Service, Failure> {
     let client = file.client().expect("the file names a client");
     let refused = |why: String| Failure::usage(format!("{}: client: {why}", file.name));
-    let original = super::find(&client.name).ok_or_else(|| refused(super::unknown(&client.name)))?;
+    let original =
+        super::find(&client.name).ok_or_else(|| refused(super::unknown(&client.name)))?;
     let mut options = original.default_options();
     for (key, value) in &client.options {
         let name = key.as_str().unwrap_or_default();

@@ -1,10 +1,11 @@
 //! Tests adapters, the files and programs that tell schism how to call a database. The adapters call a real etcd, a real Redis, and
 //! a mock of Couchbase. Correct adapters must pass the checks of `schism adapter test`. Each wrong adapter has one deliberate
-//! defect (a *lie*), and must fail the check for that defect. Only the tests in `lab` need root.
+//! defect (a *lie*), and must fail the check for that defect. Only the tests in `lab` and `library` need root.
 
 mod couchbase;
 mod health;
 mod lab;
+mod library;
 mod lies;
 mod losses;
 mod runs;

@@ -52,11 +52,11 @@ services:
   a2: { <<: *member, volumes: ["./a2.yaml:/etc/etcd.yaml:ro"] }
   a3: { <<: *member, volumes: ["./a3.yaml:/etc/etcd.yaml:ro"], environment: { WORD: "${WORD}" } }
   init: { image: ./etcd.tar, depends_on: [a1], entrypoint: etcdctl, command: "--endpoints a2:2379 ${STEP}" }
-  dashboard: { image: nobody/has-this, ports: ["3000:3000"] }
+  dashboard: { image: ./missing.tar, ports: ["3000:3000"] }
 "#;
 
 /// Returns a folder with these images.
-fn with_images(names: &[&str]) -> (Shell, MutexGuard<'static, ()>) {
+pub(crate) fn with_images(names: &[&str]) -> (Shell, MutexGuard<'static, ()>) {
     let (alone, shell) = (root::alone(&["etcd", "etcdctl"]), Shell::new());
     let mut build = Command::new(concat!(
         env!("CARGO_MANIFEST_DIR"),
@@ -73,7 +73,7 @@ fn with_images(names: &[&str]) -> (Shell, MutexGuard<'static, ()>) {
     (shell, alone)
 }
 
-fn read(shell: &Shell, file: &str) -> String {
+pub(crate) fn read(shell: &Shell, file: &str) -> String {
     fs::read_to_string(shell.path().join("runs/latest").join(file)).expect("written by the run")
 }
 
@@ -134,32 +134,15 @@ fn the_members_of_a_compose_file_run_in_a_lab() {
     let (shell, _alone) = with_images(&["etcd"]);
     with_compose(&shell);
     shell.write(".env", "WORD=not-for-reports\nSTEP=put formed yes\n");
-    let run = |lab| {
-        [
-            "run",
-            "etcd",
-            "--compose",
-            "compose.yaml",
-            "--lab",
-            lab,
-            "--faults",
-            "lose-unsynced",
-            "--time",
-            "6s",
-            "--rate",
-            "40/s",
-        ]
-    };
     shell
-        .schism(&run("5"))
-        .code(2)
-        .says("its members are a1, a2, a3")
-        .says("use --lab 3");
-    shell
-        .judged(&run("3"))
+        .judged(&Vec::from_iter(
+            "run etcd --compose compose.yaml --lab 5 --faults lose-unsynced --time 6s --rate 40/s"
+                .split(' '),
+        ))
         .code(0)
-        .says("n1 is a1, n2 is a2, n3 is a3, init runs once on n1")
-        .says("restart (a1 a2 a3); the whole service (dashboard)");
+        .says("members: n1 is a1:2379, n2 is a2:2379, n3 is a3:2379")
+        .says("set-up: init");
+    assert!(read(&shell, "report.html").contains("the service dashboard"));
     assert!(read(&shell, "meta.json").contains(&digest(&shell, "etcd.tar")));
     files_without(&shell.path().join("runs"), &["not-for-reports"]);
     root::assert_nothing_left(shell.path());

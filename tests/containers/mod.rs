@@ -8,7 +8,8 @@
 //!
 //! The scripts in `live/` test Podman, an engine on an SSH host, and a real Kubernetes cluster. `.ci/containers` runs them.
 
-mod images;
+mod composed;
+pub(crate) mod images;
 mod kept;
 mod members;
 mod pod_runs;

@@ -14,6 +14,30 @@ use crate::{
 };
 
 #[test]
+#[ignore = "needs root, sshd, nft, Redis and docker-compose"]
+fn the_promise_for_a_compose_file_is_that_of_its_running_servers() {
+    use crate::containers::images::{read, with_images};
+    let (shell, _alone) = with_images(&["redis"]);
+    let run = |flags: &str| {
+        let server = "image: ./redis.tar, command: redis-server --requirepass pl4nted --masterauth pl4nted --repl-diskless-sync-delay 0";
+        shell.write(
+            "compose.yaml",
+            &format!("services: {{ primary: {{ {server} }}, replica: {{ {server} {flags} }} }}"),
+        );
+        shell.judged(&Vec::from_iter(
+            "run redis --compose compose.yaml --lab --time 3s --faults none".split(' '),
+        ))
+    };
+    run("--replicaof primary 6379 --rename-command CONFIG HIDDEN")
+        .code(0)
+        .says("settings-unread");
+    assert!(read(&shell, "meta.json").contains("sequential-keys"));
+    // Two servers that know nothing of each other have no such excuse.
+    run("").code(1);
+    crate::support::planted::files_without(&shell.path().join("runs"), &["pl4nted"]);
+}
+
+#[test]
 #[ignore = "needs root, sshd, nft and Redis"]
 fn a_killed_server_keeps_flushed_writes_and_loses_unflushed_ones() {
     let _alone = root::alone(&["redis-server", "redis-cli"]);

@@ -268,7 +268,7 @@ impl<O: Codec> Reading<O> {
         let (read, state) = (&self.reads[read], &self.nodes[node]);
         let hopeless = state.has_answered && read.failures.get(&node).is_some_and(|n| *n >= TRIES);
         if read.answers.is_empty() {
-            return !state.given_up && now < later(read.since, self.plan.patience);
+            return now < later(read.since, self.plan.patience);
         }
         if state.given_up || hopeless {
             return false;

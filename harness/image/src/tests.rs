@@ -321,3 +321,38 @@ fn a_container_overrides_the_image_as_with_docker() {
     let folders = Vec::from_iter(container.all_volumes(&image).into_values());
     assert_eq!(folders, ["/data/a--b", "/data/a-b"]);
 }
+
+#[test]
+fn the_last_entry_of_a_layer_needs_no_padding() {
+    let (scene, layer) = (
+        Scene::new(),
+        tar(&[(Regular, "a", b"text")])[..516].to_vec(),
+    );
+    assert_eq!(
+        files(&scene.image(&[layer], &json!({})).unwrap()),
+        ["a=text"]
+    );
+}
+
+#[test]
+fn a_profile_of_apparmor_is_explained_if_it_confines_the_server() {
+    let (scene, layer) = (
+        Scene::new(),
+        tar(&[
+            (Regular, "usr/sbin/mysqld", b""),
+            (Regular, "usr/bin/man", b""),
+        ]),
+    );
+    let image = scene
+        .image(&[layer], &json!({ "Cmd": ["mysqld"] }))
+        .unwrap();
+    assert!(
+        image
+            .confinements("/usr/bin/man (enforce)\n/usr/sbin/mysqld (complain)\n")
+            .is_empty()
+    );
+    assert!(
+        image.confinements("/usr/sbin/mysqld (enforce)\n")[0]
+            .ends_with("/etc/apparmor.d/usr.sbin.mysqld")
+    );
+}

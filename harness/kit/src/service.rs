@@ -206,7 +206,7 @@ impl Service {
     #[must_use]
     pub fn unaware(mut self, why: Option<String>) -> Self {
         self.warnings.extend(why.map(|why| Cause {
-            code: "coverage/settings-unread".to_owned(),
+            code: "settings-unread".to_owned(),
             text: format!("the servers' settings could not be read, so the promise and the caveats may not fit them: {why}"),
             remedy: "let this user read the settings, or compare a finding with them yourself".to_owned(), }));
         self

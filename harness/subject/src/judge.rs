@@ -286,7 +286,7 @@ pub(crate) fn judge_with<O: Codec>(
                 Check { verdict, ..check }
             }));
             checks.extend(of_nodes);
-            crate::taken::explain(&mut checks, &power_failures);
+            crate::taken::explain(&mut checks, &power_failures, health.cured.is_some());
             (checks, cap, summary)
         }
     };

@@ -2,7 +2,7 @@
 
 use checkers::{
     Check, Finding, Verdict,
-    health::{CODES, names},
+    health::{CODES, NO_RECOVERY, names},
 };
 use history::fault::FaultEvent;
 use nemesis::Kind;
@@ -16,11 +16,15 @@ pub(crate) fn power_failures(mut events: Vec<FaultEvent>) -> Vec<FaultEvent> {
     events
 }
 
-/// Extends the explanations of the findings that one of these power failures may have caused.
-pub(crate) fn explain(checks: &mut [Check], failures: &[FaultEvent]) {
+/// Extends the explanations of the findings that one of these power failures may have caused. Lost data is not the cause of
+/// an outage that a restart has cured.
+pub(crate) fn explain(checks: &mut [Check], failures: &[FaultEvent], is_cured: bool) {
     for check in checks {
         if let Verdict::Fail(findings) = &mut check.verdict {
-            for finding in findings {
+            for finding in findings
+                .iter_mut()
+                .filter(|it| !is_cured || it.code != NO_RECOVERY)
+            {
                 finding.explanation += &sentence(finding, failures).unwrap_or_default();
             }
         }
@@ -34,7 +38,15 @@ fn sentence(finding: &Finding, failures: &[FaultEvent]) -> Option<String> {
         |it: &&FaultEvent| it.time <= finding.until && (lasts || it.until >= finding.from);
     let each = failures.iter().filter(is_before);
     let each = each.flat_map(|it| it.told().map(move |(node, _)| (it, node)));
-    let (failure, node) = each.max_by_key(|(it, node)| (names(&finding.title, node), it.time))?;
+    // A title begins with the node that stands out.
+    let rank = |node: &str| {
+        finding
+            .title
+            .find(node)
+            .filter(|_| names(&finding.title, node))
+            .map(std::cmp::Reverse)
+    };
+    let (failure, node) = each.max_by_key(|(it, node)| (rank(node), it.time))?;
     let lines = failure.told().filter(|(teller, _)| *teller == node);
     let lines = Vec::from_iter(lines.map(|(_, line)| format!("“{line}”")));
     let more = match lines.len().saturating_sub(QUOTED) {
@@ -87,6 +99,10 @@ mod tests {
             sentence(&finding, &failures).map(|text| text.split_once("from ").unwrap().1.to_owned())
         };
         assert_eq!(said("no-restart", "n1 does not start").unwrap(), "n1: “b”.");
+        assert_eq!(
+            said("diverged", "n1 holds other data than n2 and n3").unwrap(),
+            "n1: “b”."
+        );
         assert_eq!(said("lost-write", "lost write").unwrap(), "n2: “d”.");
         assert_eq!(said("stale-read", "stale read"), None);
     }

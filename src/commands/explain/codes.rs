@@ -144,6 +144,18 @@ pub(super) const CODES: &[Code] = &[
     ),
     of(
         RUN,
+        "settings-unread",
+        "a warning: the servers did not tell their settings, so the promise and the caveats are those of usual ones",
+        "let this user read the settings, or compare a finding with them yourself",
+    ),
+    of(
+        RUN,
+        "not-as-composed",
+        "a warning: the lab has left out a part of the Compose file, or a service or a health check that nothing waits for has failed",
+        "see whether the system depends on this",
+    ),
+    of(
+        RUN,
         "excused",
         "a warning: a node ended, stayed down or holds other data, and a fault or the system's design allows that",
         "nothing to do; `schism list faults` says what each fault excuses",

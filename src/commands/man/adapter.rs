@@ -5,7 +5,7 @@ use clap_mangen::roff::{Roff, bold, roman};
 use super::adapter_keys::{GROUPS, VALUES};
 
 /// The title, the text and the example of each section.
-const PARTS: [(&str, &str, &str); 9] = [
+const PARTS: [(&str, &str, &str); 11] = [
     (
         "OVER HTTP",
         "Each call becomes one request. schism replaces {key}, {value}, {from} and {to}, and escapes them in paths. In json, a \
@@ -37,6 +37,19 @@ const PARTS: [(&str, &str, &str); 9] = [
          shown here. Anything that is not listed is info. A read without a result is fail, which is always safe. \
          timeout: 2s sets a time limit for requests; without it, the run's op_timeout ends a call as info.",
         "outcomes:\n  ok: 2xx\n  fail: [refused, 400, 401, 403, 405]\n  info: [timeout, reset, 202, 429, 5xx]",
+    ),
+    (
+        "WITH A BUILT-IN CLIENT",
+        "Instead of ops, client names the protocol that the server speaks: postgres, mysql, redis, kafka, mongodb, etcd, nats or \
+         zookeeper. As a map, it takes name, user, password, the options of that target, and inherit, which may list the original's \
+         caveats and excuses. port, promises and recovers_within default to the original's.",
+        "adapter: mydb\nclient: { name: postgres, user: admin, isolation: repeatable-read, inherit: [caveats] }",
+    ),
+    (
+        "A LIBRARY",
+        "If stdio has the placeholder {data}, and the file has no port, the program opens that folder itself. In a lab, it runs on the \
+         node, and launch needs no command. With exclusive, all clients share one instance of the program.",
+        "adapter: mylib\nstdio: python3 mylib.py {data}\nexclusive: true",
     ),
     (
         "THROUGH A PROGRAM",

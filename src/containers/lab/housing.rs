@@ -48,7 +48,7 @@ pub(super) struct Placed {
     image: Image,
     release: Release,
     container: Container,
-    /// The script that prepares the node's network, if any is needed.
+    /// The script that prepares the node's network.
     network: String,
 }
 
@@ -144,19 +144,14 @@ impl Placed {
 
     /// Returns the words that run a program once the node has its network.
     fn wired(&self, argv: Vec<String>) -> Vec<String> {
-        match self.network.is_empty() {
-            true => argv,
-            false => {
-                Command::script(
-                    &format!(
-                        "[ -e {WIRED} ] || ({}touch {WIRED})\n[ -e {WIRED} ] && exec \"$@\"",
-                        self.network
-                    ),
-                    argv,
-                )
-                .argv
-            }
-        }
+        Command::script(
+            &format!(
+                "[ -e {WIRED} ] || ({}touch {WIRED})\n[ -e {WIRED} ] && exec \"$@\"",
+                self.network
+            ),
+            argv,
+        )
+        .argv
     }
 }
 
@@ -178,10 +173,9 @@ impl Composed {
 
     /// Gives the nodes their addresses, which faults must know, and leads the clients to them.
     pub(crate) fn wire(&self) -> Result<(), Failure> {
-        for it in self.all.iter().filter(|it| !it.network.is_empty()) {
-            self.remote(it)
-                .run(&Command::script(&it.network, [""; 0]).root())?;
-        }
+        self.lab.on_all(self.lab.nodes(), |node, remote| {
+            remote.run(&Command::script(&self.of(node).network, [""; 0]).root())
+        })?;
         Network {
             all: self.all.iter().map(|it| (&it.part, &it.node)).collect(),
             clients: &self.lab.control_addresses[0],
@@ -264,11 +258,9 @@ impl Housing for Composed {
 
     fn leave(&self, _: &Cluster) -> Result<(), Error> {
         kit::clear(&self.lab, self, self.lab.nodes())?;
-        for it in self.all.iter().filter(|it| !it.network.is_empty()) {
-            self.remote(it).run(
-                &Command::script(&format!("{}rm -f {WIRED}", network::RESET), [""; 0]).root(),
-            )?;
-        }
+        let reset = Command::script(&format!("{}rm -f {WIRED}", network::RESET), [""; 0]).root();
+        self.lab
+            .on_all(self.lab.nodes(), |_, remote| remote.run(&reset))?;
         self.remote(&self.all[0])
             .run(&Command::script(r#"rm -rf "$1"/volume-*"#, [SHARED]).root())?;
         self.all[0].release.clear(&self.lab)
@@ -283,7 +275,7 @@ impl Housing for Composed {
 
     fn warnings(&self) -> Vec<Cause> {
         let warning = |text: &String| Cause {
-            code: "coverage/compose".to_owned(),
+            code: "not-as-composed".to_owned(),
             text: files::secrets::quoted(text).into_owned(),
             remedy: "see whether the system depends on this".to_owned(),
         };

@@ -54,6 +54,8 @@ struct Part {
     /// The services that must start before it.
     needs: BTreeSet<String>,
     role: Role,
+    /// Whether the user has named it as a companion.
+    is_wanted: bool,
     /// The port at which a member serves clients.
     port: u16,
     addresses: Vec<Ipv4Addr>,
@@ -82,6 +84,7 @@ impl Part {
             settings: String::new(),
             needs,
             role: Role::Other,
+            is_wanted: false,
             port: 0,
             addresses: service.addresses(),
             supply: Supply::default(),

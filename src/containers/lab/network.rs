@@ -152,7 +152,7 @@ impl Network<'_> {
         script
     }
 
-    /// Returns the script that prepares the node of a container. It is empty if there is nothing to do.
+    /// Returns the script that prepares the node of a container.
     pub(super) fn of_node(&self, own: (&Part, &Node)) -> String {
         let uses_host = |it: &Part| {
             it.settings.contains(HOST.0)
@@ -169,10 +169,13 @@ impl Network<'_> {
                 .iter()
                 .map(|it| format!("ip addr add {it}/32 dev eth0 label eth0:c\n")),
         );
-        match addresses + &self.script(&format!("dev eth0 src {}", address(own)), host) {
-            script if script.is_empty() => script,
-            script => format!("{RESET}set -e\n{script}"),
-        }
+        let (route, gateway) = (format!("dev eth0 src {}", address(own)), self.clients);
+        // Servers find their own address by the default route. It leads nowhere, which the two halves say at once.
+        format!(
+            "{RESET}set -e\n{addresses}ip route replace default via {gateway} proto 77 {route}\n\
+             for half in 0 128; do ip route replace unreachable $half.0.0.0/1 proto 77; done\n{}",
+            self.script(&route, host)
+        )
     }
 
     /// Prepares the network and the names of this thread, which must be in the lab's control network.

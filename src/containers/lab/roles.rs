@@ -64,6 +64,10 @@ impl Part {
                 .any(|it| it.0 != sought.system && has_word(&self.service.name, it.1))
     }
 
+    fn named_in<'a>(&self, names: &'a [String]) -> Option<&'a String> {
+        names.iter().find(|it| self.is_named(it))
+    }
+
     fn is_named(&self, name: &str) -> bool {
         let name = name.split(':').next().unwrap_or_default();
         self.service.name == name || self.service.label() == name
@@ -84,6 +88,8 @@ pub(super) fn assign(all: &mut [Part], sought: &Sought) -> Result<(), String> {
             names.join(", ")
         ));
     }
+    all.iter_mut()
+        .for_each(|part| part.is_wanted = sought.companions.iter().any(|it| part.is_named(it)));
     let running = Vec::from_iter(all.iter().map(|it| it.service.found(false)));
     let has_namesake = |at: usize| {
         running
@@ -104,16 +110,55 @@ pub(super) fn assign(all: &mut [Part], sought: &Sought) -> Result<(), String> {
             .enumerate()
             .map(|(at, it)| it.service.found(may_end(at, it))),
     );
-    let is_set_up = |part: &Part| {
-        all.iter().any(|it| {
-            it.service.dependencies().get(&part.service.name) == Some(&Condition::Completed)
-        }) || members::is_named_set_up(&part.service.name) && !part.service.has("ports")
-    };
-    let is_companion = |part: &Part| sought.companions.iter().any(|it| part.is_named(it));
-    let mut pool = Vec::from_iter(all.iter().zip(&found));
+    let choice = members(all, &found, sought)?;
+    let chosen = Vec::from_iter(all.iter().zip(&found).filter(|it| is_chosen(&choice, it.1)));
+    let mut roles = Vec::new();
+    for (part, one) in all.iter().zip(&found) {
+        let is_used = chosen
+            .iter()
+            .any(|it| it.0.needs.contains(&part.service.name) || it.0.calls(part));
+        let is_akin = chosen.iter().any(|it| it.1.image() == one.image())
+            && !has_word(&part.service.name, TOOLS);
+        roles.push(match () {
+            () if is_chosen(&choice, one) => (
+                Role::Member,
+                port(
+                    part,
+                    part.named_in(&sought.members),
+                    choice.port(one, sought.port),
+                    sought.port,
+                )?,
+            ),
+            () if part.is_wanted => (Role::Companion, 0),
+            () if is_set_up(part, all) => (Role::SetUp, 0),
+            () if is_used || (is_akin || part.is_helper(sought)) && !members::is_proxy(one) => {
+                (Role::Companion, 0)
+            }
+            () => (Role::Other, 0),
+        });
+    }
+    all.iter_mut()
+        .zip(roles)
+        .for_each(|(it, role)| (it.role, it.port) = role);
+    Ok(())
+}
+
+fn is_set_up(part: &Part, all: &[Part]) -> bool {
+    all.iter()
+        .any(|it| it.service.dependencies().get(&part.service.name) == Some(&Condition::Completed))
+        || members::is_named_set_up(&part.service.name) && !part.service.has("ports")
+}
+
+fn is_chosen(choice: &Choice, one: &Found) -> bool {
+    choice.members.iter().any(|it| it.id == one.id)
+}
+
+/// Returns the members: those that the user has named, or else those chosen among the likeliest servers, with their peers.
+fn members(all: &[Part], found: &[Found], sought: &Sought) -> Result<Choice, String> {
+    let mut pool = Vec::from_iter(all.iter().zip(found));
     let stem = sought.system.get(..5).unwrap_or(&sought.system);
     let wishes: [&dyn Fn(&Part, &Found) -> bool; 4] = [
-        &|it, _| !is_set_up(it) && !is_companion(it),
+        &|it, _| !is_set_up(it, all) && !it.is_wanted,
         &|it, found| found.publishes(sought.port) || !it.is_helper(sought),
         &|it, found| found.publishes(sought.port) || !has_word(&it.title(), TOOLS),
         &|it, found| {
@@ -138,7 +183,6 @@ pub(super) fn assign(all: &mut [Part], sought: &Sought) -> Result<(), String> {
         pool.iter()
             .any(|hinted| hinted.1.image() == it.1.image() || members::namesakes(hinted.1, it.1))
     });
-    let named = |part: &Part| sought.members.iter().find(|it| part.is_named(it));
     let mut choice = match sought.members.is_empty() {
         true => choose(
             &Vec::from_iter(servers.iter().map(|it| it.1.clone())),
@@ -147,13 +191,12 @@ pub(super) fn assign(all: &mut [Part], sought: &Sought) -> Result<(), String> {
         )?,
         false => Choice::named(
             all.iter()
-                .zip(&found)
-                .filter(|it| named(it.0).is_some())
+                .zip(found)
+                .filter(|it| it.0.named_in(&sought.members).is_some())
                 .map(|it| it.1.clone())
                 .collect(),
         ),
     };
-    let is_chosen = |choice: &Choice, one: &Found| choice.members.iter().any(|it| it.id == one.id);
     for (part, one) in servers.into_iter().filter(|_| sought.members.is_empty()) {
         let is_peer = |it: &Found| {
             it.image() == one.image()
@@ -163,36 +206,7 @@ pub(super) fn assign(all: &mut [Part], sought: &Sought) -> Result<(), String> {
             choice.members.push(one.clone());
         }
     }
-    let chosen = Vec::from_iter(all.iter().zip(&found).filter(|it| is_chosen(&choice, it.1)));
-    let mut roles = Vec::new();
-    for (part, one) in all.iter().zip(&found) {
-        let is_used = chosen
-            .iter()
-            .any(|it| it.0.needs.contains(&part.service.name) || it.0.calls(part));
-        let is_akin = chosen.iter().any(|it| it.1.image() == one.image())
-            && !has_word(&part.service.name, TOOLS);
-        roles.push(match () {
-            () if is_chosen(&choice, one) => (
-                Role::Member,
-                port(
-                    part,
-                    named(part),
-                    choice.port(one, sought.port),
-                    sought.port,
-                )?,
-            ),
-            () if is_companion(part) => (Role::Companion, 0),
-            () if is_set_up(part) => (Role::SetUp, 0),
-            () if is_used || (is_akin || part.is_helper(sought)) && !members::is_proxy(one) => {
-                (Role::Companion, 0)
-            }
-            () => (Role::Other, 0),
-        });
-    }
-    all.iter_mut()
-        .zip(roles)
-        .for_each(|(it, role)| (it.role, it.port) = role);
-    Ok(())
+    Ok(choice)
 }
 
 /// Chooses the members. In doubt, they are the containers of the image that has as many as the lab has nodes, or else the most.

@@ -1,1 +1,259 @@
+//! Compose files, as either version of `docker compose config` prints them.
 
+use std::time::Duration;
+
+use control::Node;
+
+use super::{network::Network, *};
+
+fn read_as(system: &str, port: u16, members: &[&str], services: &str) -> Result<Project, String> {
+    let file = format!(
+        "{{ services: {{ {services} }}, secrets: {{ key: {{ file: /etc/passwd }}, far: {{ external: true }}, word: {{ content: hush-hush }} }}, \
+           networks: {{ net: {{ ipam: {{ config: [{{ subnet: 172.20.0.0/24 }}] }} }} }} }}"
+    );
+    let sought = Sought {
+        system: system.to_owned(),
+        port,
+        members: members.iter().map(|it| (*it).to_owned()).collect(),
+        ..Sought::default()
+    };
+    Project::of(
+        &serde_yaml::from_str(&file).unwrap(),
+        "/My.Shop/compose.yaml".as_ref(),
+        &sought,
+    )
+}
+
+fn read(services: &str) -> Project {
+    read_as("redis", 6379, &[], services).unwrap()
+}
+
+#[test]
+fn both_versions_of_compose_say_the_same() {
+    let [short, long] = [
+        "db: { command: 'db --name \"a b\" $$HOME', environment: { A: 1, B: null }, extra_hosts: ['far:10.0.0.9'], secrets: [key], \
+           ports: ['127.0.0.1:7000-7001:6379-6380/tcp', '53:53/udp'], healthcheck: { test: ping, interval: 1m30s }, \
+           volumes: ['data:/data:rw', /scratch, '/etc:/conf:ro', '/not/there:/new:rw'], tmpfs: '/run:size=1m' }",
+        "db: { command: [db, --name, a b, $$HOME], environment: { A: '1' }, extra_hosts: [far=10.0.0.9], \
+           secrets: [{ source: key, target: /run/secrets/key }], healthcheck: { test: [CMD-SHELL, ping], interval: 90s }, \
+           ports: [{ target: 6379, published: '7000' }, { target: 6380, published: 7001 }, { target: 53, protocol: udp }], \
+           volumes: [{ type: volume, source: data, target: /data }, { type: volume, target: /scratch }, \
+             { type: bind, source: /etc, target: /conf, read_only: true }, { type: bind, source: /not/there, target: /new }, \
+             { type: tmpfs, target: /run }] }",
+    ].map(|it| read(it).parts.remove(0));
+    assert_eq!(short.carried.container, long.carried.container);
+    for part in [short, long] {
+        assert_eq!(
+            part.service.ports("ports"),
+            [(6379, Some(7000)), (6380, Some(7001))]
+        );
+        let check = part.health_check().unwrap();
+        assert_eq!(
+            (check.argv.join(" "), check.patience),
+            ("/bin/sh -c ping".to_owned(), Duration::from_secs(270))
+        );
+        let container = part.carried.container;
+        assert_eq!(container.command.unwrap(), ["db", "--name", "a b", "$HOME"]);
+        assert_eq!(container.volumes, ["/scratch", "/data", "/new"]);
+        assert_eq!(
+            Vec::from_iter(container.binds.keys()),
+            ["/conf", "/run/secrets/key"]
+        );
+    }
+}
+
+#[test]
+fn each_service_gets_its_role() {
+    for (system, port, services, cast) in [
+        (
+            "redis",
+            6379,
+            "main: { image: redis, ports: [6379] }, replica: { image: redis, command: redis-server, depends_on: [main] }, \
+           watch: { image: redis, command: redis-server s.conf --sentinel, ports: [26379], scale: 2 }, ui: { image: redis-commander, ports: [80] }, \
+           debug: { image: redis, profiles: [debug] }",
+            "members: n1 is main:6379, n2 is replica:6379; companions: n3 is watch-1, n4 is watch-2; running beside them: ui",
+        ),
+        (
+            "patroni",
+            5432,
+            "etcd1: { image: patroni, command: etcd }, etcd2: { image: patroni, command: etcd }, haproxy: { image: patroni, ports: [5000] }, \
+           patroni1: { image: patroni }, patroni2: { image: patroni }",
+            "members: n1 is patroni1:5432, n2 is patroni2:5432; companions: n3 is etcd1, n4 is etcd2; running beside them: haproxy",
+        ),
+        (
+            "kafka",
+            9092,
+            "meta: { image: keeper }, b1: { image: kafka, environment: { META: 'meta:2181' } }, b2: { image: kafka, depends_on: { keys: { condition: service_completed_successfully } } }, keys: { image: tool }",
+            "members: n1 is b1:9092, n2 is b2:9092; companions: n3 is meta; set-up: keys",
+        ),
+        (
+            "mongodb",
+            27017,
+            "m1: { image: mongo, command: --port 30001 }, m2: { image: mongo, command: --port=30002 }, m-init: { image: mongo }",
+            "members: n1 is m1:30001, n2 is m2:30002; set-up: m-init",
+        ),
+    ] {
+        assert_eq!(
+            read_as(system, port, &[], services)
+                .unwrap()
+                .cast()
+                .join("; "),
+            cast
+        );
+    }
+    let named = read_as(
+        "redis",
+        6379,
+        &["b:7000"],
+        "a: { image: redis, ports: [6379] }, b: { image: other }",
+    );
+    assert_eq!(
+        named.unwrap().cast(),
+        ["members: n1 is b:7000", "running beside them: a"]
+    );
+}
+
+#[test]
+fn what_a_lab_cannot_do_is_refused_or_named() {
+    let project = read(
+        "db: { image: redis, ports: [6379], volumes: ['/dev/null:/x'], secrets: [far], deploy: { replicas: 1, resources: {} } }, \
+         app: { image: app, network_mode: host }, web: { image: web, depends_on: [app] }",
+    );
+    let lost = project.lost().unwrap();
+    for part in [
+        "deploy.resources (db)",
+        "secrets: far",
+        "the mount of /dev/null",
+        "the service app (network_mode: host",
+        "web (it waits for app)",
+    ] {
+        assert!(lost.contains(part), "{lost}");
+    }
+    for (members, services, why) in [
+        (
+            &[][..],
+            "db: { image: redis, scale: 2, network_mode: host }",
+            "db: network_mode: host",
+        ),
+        (
+            &[],
+            "db: { image: redis, depends_on: [db] }",
+            "waits for itself",
+        ),
+        (
+            &[],
+            "db: { image: redis, networks: { net: { ipv4_address: 10.77.0.9 } } }",
+            "the lab's own network",
+        ),
+        (&[], "db: { image: redis, scale: 0 }", "it has 0 containers"),
+        (
+            &["bd"],
+            "db: { image: redis }",
+            "there is no service bd; it has db",
+        ),
+        (&["db:x"], "db: { image: redis }", "is no port"),
+    ] {
+        let said = read_as("redis", 6379, members, services).err().unwrap();
+        assert!(said.contains(why), "{said}");
+    }
+    let unchecked = read("a1: { image: redis }, a2: { image: redis, depends_on: { a1: { condition: service_healthy } } }").unchecked();
+    assert!(unchecked[0].is_none() && unchecked[1].is_some());
+}
+
+#[test]
+fn data_is_on_the_disk_of_its_member_unless_others_use_it_at_the_same_time() {
+    let project = read(
+        "db1: { image: redis, volumes: ['own:/own', 'both:/both', 'kept:/kept', '/no/keys/a:/key:ro'], depends_on: { init: { condition: service_completed_successfully } } }, \
+         db2: { image: redis, volumes: ['both:/both:ro'] }, init: { image: tool, volumes: ['own:/own', '/no/keys:/keys'] }, backup: { image: tool, volumes: ['kept:/kept'] }",
+    );
+    let [one, two, init, _] = &project.parts[..] else {
+        panic!()
+    };
+    let bound = |part: &Part, path: &str| part.carried.container.binds[path].clone();
+    assert!(
+        bound(one, "/both").starts_with(image::SHARED)
+            && bound(one, "/both") == bound(two, "/both")
+    );
+    assert!(bound(one, "/own").starts_with(&one.carried.container.data));
+    assert_eq!(
+        one.supply.taken,
+        [
+            (bound(one, "/own"), bound(init, "/own")),
+            (bound(one, "/key"), bound(init, "/keys") + "/a")
+        ]
+    );
+    assert_eq!(one.carried.container.volumes, ["/kept"]);
+    assert!(
+        project
+            .lost()
+            .unwrap()
+            .contains("the sharing of /kept (backup)")
+    );
+}
+
+#[test]
+fn replicas_have_names_of_their_own_and_share_that_of_their_service() {
+    let project = read(
+        "db: { image: redis, scale: 2, networks: [net], links: ['n1:far'] }, n1: { image: x, networks: { net: { ipv4_address: 172.20.0.2, aliases: [near] } } }",
+    );
+    let nodes: Vec<Node> = registry::placeholders(3);
+    let network = Network {
+        all: project.parts.iter().zip(&nodes).collect(),
+        clients: "10.77.0.254",
+    };
+    let container = network.container(network.all[1]);
+    for (name, at) in [
+        ("db", "172.20.0.3 172.20.0.4"),
+        ("myshop-db-1", "172.20.0.3"),
+        ("far", "172.20.0.2"),
+        ("near", "172.20.0.2"),
+    ] {
+        assert_eq!(container.hosts[name], at);
+    }
+    let file = container.hosts_file("10.77.0.1 n1\n10.77.0.2 n2");
+    assert!(
+        file.starts_with("172.20.0.4 myshop-db-2\n")
+            && file.ends_with(" n2\n")
+            && !file.contains("10.77.0.1 "),
+        "{file}"
+    );
+}
+
+#[test]
+fn clients_log_in_as_the_file_says() {
+    for (system, service, user, password) in [
+        (
+            "redis",
+            "command: redis-server --requirepass hush-hush --save 1",
+            None,
+            Some("hush-hush"),
+        ),
+        (
+            "redis",
+            "command: sh -c 'redis-server --requirepass $$REDIS_PASSWORD', environment: { REDIS_PASSWORD: hush-hush }",
+            None,
+            Some("hush-hush"),
+        ),
+        (
+            "mysql",
+            "environment: { MYSQL_ROOT_PASSWORD_FILE: /run/secrets/word }, secrets: [word]",
+            Some("root"),
+            Some("hush-hush"),
+        ),
+        ("mongodb", "environment: { OTHER_PASSWORD: no }", None, None),
+    ] {
+        let mut target = TargetConfig {
+            adapter: system.to_owned(),
+            ..TargetConfig::default()
+        };
+        read(&format!("db: {{ image: db, {service} }}")).complete(&mut target);
+        assert_eq!(
+            (
+                target.login.user.as_deref(),
+                target.login.found.as_ref().map(|it| it.reveal())
+            ),
+            (user, password),
+            "{service}"
+        );
+    }
+}

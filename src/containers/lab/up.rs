@@ -256,6 +256,11 @@ impl Up<'_> {
                 Role::SetUp => {
                     (seen.listens || seen.is_done) && !self.is_awaited(own, Condition::Completed)
                 }
+                Role::Companion if !own.part.is_wanted => {
+                    // It may be a slow set-up, whose end would look like a crash.
+                    seen.is_done |= !seen.listens && Instant::now() > until;
+                    seen.listens || seen.is_done
+                }
                 Role::Companion | Role::Other => seen.listens || seen.is_done || is_overdue,
             };
             match role {

@@ -35,6 +35,13 @@ impl ExternalServers for RunningServers {
                 "it belongs to a Redis Cluster: add --set target.topology=cluster",
             ));
         }
+        if said.is_clustered()
+            && !Info::by(&mut connection, &["CLUSTER", "INFO"])
+                .await?
+                .has("cluster_state", "ok")
+        {
+            return Err("its cluster is down".to_owned().into());
+        }
         Ok(said.version())
     }
 

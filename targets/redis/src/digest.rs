@@ -30,6 +30,14 @@ pub(crate) fn all(access: &Access, nodes: &[Node], space: &str) -> Vec<Digest> {
 async fn of(access: &Access, node: &Node, space: &str) -> Result<Digest, String> {
     let mut server = access.own(node).await?;
     if access.guide() == Guide::Cluster {
+        let all: String = cmd("CLUSTER")
+            .arg("NODES")
+            .query_async(&mut server)
+            .await
+            .map_err(words)?;
+        if !all.contains("slave") {
+            return Err("no shard has a second copy".to_owned());
+        }
         // Without this command, a replica in a cluster sends readers to its primary.
         cmd("READONLY")
             .exec_async(&mut server)

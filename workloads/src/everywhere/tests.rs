@@ -247,3 +247,18 @@ fn a_sample_is_stated() {
     assert_eq!(ended.codes(), [""; 0]);
     assert!(ended.notes().contains("on a sample"), "{}", ended.notes());
 }
+
+#[test]
+fn a_read_that_all_nodes_refuse_as_one_did_from_the_start_is_repeated() {
+    let ended = run(3, QUICK, |node, since, all| {
+        match node == 0 || since.is_some_and(|it| it < PATIENCE / 2) {
+            true => Outcome::Fail(Reason::new("cluster-down")),
+            false => Outcome::Ok(all.to_vec()),
+        }
+    });
+    assert!(
+        (PATIENCE / 2..PATIENCE).contains(&ended.took),
+        "{:?}",
+        ended.took
+    );
+}

@@ -158,9 +158,14 @@ impl Place {
     /// Signals the daemon, its session, whatever writes to its log, and their descendants.
     fn family(&self, signal: Signal) -> io::Result<Family> {
         let file = |path: &str| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));
-        let (leader, log) = (self.find().map(|it| it.0), file(&self.log));
+        let (leader, log) = (
+            self.find().map(|it| it.0),
+            ["", ".pipe"].map(|it| file(&format!("{}{it}", self.log))),
+        );
         gather(signal, |id, family| {
-            let logs = |fd: &u8| log.is_some() && file(&format!("/proc/{id}/fd/{fd}")) == log;
+            let logs = |fd: &u8| {
+                file(&format!("/proc/{id}/fd/{fd}")).is_some_and(|it| log.contains(&Some(it)))
+            };
             let is_kin = |it: &ProcStat| {
                 family.contains_key(&it.parent) || [Some(id), Some(it.session)].contains(&leader)
             };

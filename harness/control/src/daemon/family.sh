@@ -32,6 +32,8 @@ family() {
 # process titles.
 logs() {
   [ -f "$log" ] && for fd in 8 1 2; do [ "/proc/$1/fd/$fd" -ef "$log" ] && return 0; done
+  # The programs of an image write to a pipe that leads to the log.
+  [ -p "$log.pipe" ] && for fd in 1 2; do [ "/proc/$1/fd/$fd" -ef "$log.pipe" ] && return 0; done
   return 1
 }
 # Sets `left` to the processes in `family` that still live, and `running` to those of them that are not stopped.

@@ -5,7 +5,7 @@ use std::{
     convert::Infallible,
     ffi::OsString,
     fs::File,
-    io::{self, PipeWriter},
+    io,
     os::unix::process::CommandExt as _,
     path::{Path, PathBuf},
     process::Command,
@@ -64,13 +64,20 @@ fn output() -> io::Result<FileType> {
 }
 
 /// Returns a pipe to the log of this process, for both outputs, as an engine gives one. A script's `>/dev/stderr` would empty a file.
-pub(super) fn pipe_to_log() -> io::Result<Option<[PipeWriter; 2]>> {
+pub(super) fn pipe_to_log() -> io::Result<Option<[File; 2]>> {
     // The copier is not of the server's family (control's family.sh), so it outlives a kill until it has written the last words.
     const COPY: &str = r#"cd / && exec setsid -f nice -n -15 tee -a "$0" 8>&- >/dev/null 2>&1"#;
     if !output()?.is_file() {
         return Ok(None);
     }
-    let ((from, to), log) = (io::pipe()?, std::fs::read_link("/proc/self/fd/1")?);
+    let log = std::fs::read_link("/proc/self/fd/1")?;
+    // By this name, a kill finds a process that has left its parent and its session.
+    let pipe = PathBuf::from(format!("{}.pipe", log.display()));
+    layers::remove(&pipe)?;
+    rustix::fs::mkfifoat(rustix::fs::CWD, &pipe, Mode::empty())?;
+    // While it is open for both, neither end waits for the other.
+    let _both = File::options().read(true).write(true).open(&pipe)?;
+    let (from, to) = (File::open(&pipe)?, File::options().write(true).open(&pipe)?);
     let status = Command::new("/bin/sh")
         .args(["-c", COPY])
         .arg(log)
@@ -86,11 +93,7 @@ pub(super) fn pipe_to_log() -> io::Result<Option<[PipeWriter; 2]>> {
 }
 
 impl Entry {
-    pub(super) fn exec(
-        self,
-        argv: &[String],
-        log: Option<[PipeWriter; 2]>,
-    ) -> Result<Infallible, Error> {
+    pub(super) fn exec(self, argv: &[String], log: Option<[File; 2]>) -> Result<Infallible, Error> {
         let Some((program, args)) = argv.split_first() else {
             return Err(Error::Refused(
                 "the image has no entry point and no command".to_owned(),

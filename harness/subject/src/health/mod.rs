@@ -287,7 +287,7 @@ pub struct Health {
     retried: Vec<ProcessExit>,
     untold: Option<String>,
     warnings: Vec<Cause>,
-    cured: Option<(Vec<String>, String, Nanos)>,
+    pub(crate) cured: Option<(Vec<String>, String, Nanos)>,
 }
 
 impl Health {

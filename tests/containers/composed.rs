@@ -1,0 +1,96 @@
+//! Runs in a lab what `docker compose up` would. Each service checks its own surroundings, and ends if they are not as under an engine.
+
+use super::images::{read, with_images};
+use crate::support::root;
+
+/// The member needs what the set-up service has written, and what the companion's health check has stored there. It reaches the
+/// companion by a published port, and listens only at its own address. Its server leaves its parent, as PostgreSQL does under Patroni.
+const COMPOSE: &str = r#"
+services:
+  keys:
+    image: ./shell.tar
+    command: sh -c 'echo key >/keys/key; exit ${KEYS:-0}'
+    volumes: ["keys:/keys"]
+  registry:
+    image: ./shell.tar
+    user: "1001"
+    command: etcd --data-dir /keep --listen-client-urls http://0.0.0.0:80 --advertise-client-urls http://registry:80
+    volumes: [/keep, "keys:/keys:ro"]
+    ports: ["8080:80"]
+    healthcheck: { test: [CMD, etcdctl, "--endpoints=localhost:80", put, checked, "yes"] }
+  db:
+    image: ./shell.tar
+    ports: ["12379:2379"]
+    volumes: ["keys:/keys:ro"]
+    networks: { default: { ipv4_address: 172.20.0.9, aliases: [store] } }
+    depends_on: { keys: { condition: service_completed_successfully }, registry: { condition: service_healthy } }
+    command: >-
+      sh -ec 'read key </keys/key; read name </etc/hostname;
+      echo "start $$key $$name $$(etcdctl --endpoints host.docker.internal:8080 get --print-value-only checked)" >/dev/stderr;
+      setsid -f etcd --data-dir /data --enable-v2 --heartbeat-interval 20 --election-timeout 100
+      --listen-client-urls http://172.20.0.9:2379 --advertise-client-urls http://db:2379 8>&-; exec sleep infinity'
+  former: { image: ./shell.tar, depends_on: [db], command: "etcdctl --endpoints store:2379 put formed yes" }
+volumes: { keys: {} }
+networks: { default: { ipam: { config: [{ subnet: 172.20.0.0/24 }] } } }
+"#;
+
+/// A client that reads at the name of the service, and writes at its published port.
+const CLIENT: &str = r#"
+import http.client, json, sys
+sys.stdin.readline()
+print(json.dumps({"ready": {"v": 1, "ops": ["read", "write"]}}), flush=True)
+for call in map(json.loads, sys.stdin):
+    reads = call["op"] == "read"
+    try:
+        server = http.client.HTTPConnection("store:2379" if reads else "localhost:12379", timeout=2)
+        server.request("GET" if reads else "PUT", f"/v2/keys/{call['key']}?quorum=true&value={call.get('value')}")
+        said = json.load(server.getresponse())
+        value = None if said.get("errorCode") == 100 else int(said["node"]["value"])
+        answer = {"ok": value if reads else None}
+    except Exception as e:
+        answer = {"info": repr(e)}
+    print(json.dumps({"id": call["id"], **answer}), flush=True)
+"#;
+
+const CONFIG: &str = "
+target: kv.yaml
+cluster: { compose: compose.yaml, lab: 3 }
+run: { time: 9s, rate: 40/s, concurrency: 2 }
+schedule: { script: [{ at: 1s, inject: kill@n1, for: 500ms }, { at: 4s, inject: kill@n3, for: 1s }, { at: 6s, inject: partition@n3, for: 2s }] }
+";
+
+#[test]
+#[ignore = "needs root, sshd, nft, etcd, etcdctl and docker-compose"]
+fn services_start_in_their_order_and_clients_follow_names_and_published_ports() {
+    let (shell, _alone) = with_images(&["shell"]);
+    let adapter = "{ adapter: kv, port: 2379, stdio: python3 kv.py }";
+    for (file, text) in [
+        ("compose.yaml", COMPOSE),
+        ("kv.py", CLIENT),
+        ("kv.yaml", adapter),
+        ("schism.yaml", CONFIG),
+    ] {
+        shell.write(file, text);
+    }
+    shell
+        .schism(&["hunt", "--dry-run"])
+        .code(0)
+        .says("members: n1 is db:2379")
+        .says("n3 is registry")
+        .says("set-up: keys");
+    shell
+        .schism(&["run", "--dry-run", "--members", "bd"])
+        .code(2)
+        .says("there is no service bd");
+    let hosts = std::fs::read("/etc/hosts").unwrap();
+    shell.judged(&["run"]).code(0).says("3 verified");
+    let log = read(&shell, "nodes/n1/schism-compose.log");
+    assert_eq!(log.matches("start key db yes\n").count(), 2, "{log}");
+    assert_eq!(std::fs::read("/etc/hosts").unwrap(), hosts);
+    shell.write(".env", "KEYS=7");
+    shell
+        .schism(&["run"])
+        .code(4)
+        .says("keys has ended with the status 7");
+    root::assert_nothing_left(shell.path());
+}
