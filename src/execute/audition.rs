@@ -15,8 +15,9 @@ use crate::{
     registry,
 };
 
-/// The time for which each workload runs.
-const TIME: Duration = Duration::from_secs(2);
+/// The number of calls that each workload makes, and the longest time for them and for its preparation.
+const CALLS: u64 = 150;
+const LONGEST: Duration = Duration::from_secs(15);
 /// The number of calls of one kind that must have failed, without one that succeeded.
 const FAILURES: u64 = 5;
 
@@ -106,7 +107,7 @@ fn unserved(
         .map(|it| it.driven)
         .zip(config.workloads.of(WorkloadName(name)))
         .expect("a client serves it");
-    let lacks = match driven.prepare_within(service, &settings, nodes, TIME * 3) {
+    let lacks = match driven.prepare_within(service, &settings, nodes, LONGEST) {
         Ok(lacks) => lacks,
         Err(failure) => return Ok(Some(failure.message)),
     };
@@ -131,8 +132,8 @@ fn unserved(
             clients: nodes.len(),
             rate: "100/s".parse().expect("a rate"),
             reads: config.run.reads,
-            time: TIME,
-            settle: TIME,
+            time: LONGEST,
+            settle: LONGEST,
             nodes: nodes.to_vec(),
             limits: stage::limits(config, service),
             clock: RunClock::start(),
@@ -144,7 +145,15 @@ fn unserved(
             sifted: Default::default(),
             past: None,
         })?;
-        clients.work(&StopToken::new(), TIME + stage::SLACK).await?;
+        let enough = StopToken::new();
+        let (counted, stop) = (counters.clone(), enough.clone());
+        tokio::spawn(async move {
+            while counted.snapshot().outcomes.total() < CALLS {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+            stop.stop();
+        });
+        clients.work(&enough, LONGEST + stage::SLACK).await?;
         Ok::<_, Failure>(clients.close().await?)
     })?;
     let (seen, mut calls) = (counters.snapshot(), BTreeMap::<_, (u64, u64)>::new());

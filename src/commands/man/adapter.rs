@@ -191,6 +191,8 @@ mod tests {
             (.., ops),
             (.., others),
             (.., outcomes),
+            (.., client),
+            (.., library),
             (.., stdio),
             _,
             (.., launch),
@@ -205,6 +207,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("x.yaml");
         for text in [
+            client.to_owned(),
+            library.to_owned(),
             format!("{ops}\n{outcomes}\n{launch}\n"),
             format!("adapter: mydb\nport: 7000\n{others}\n"),
             format!("{program}\n{launch}\n{health}\n"),

@@ -13,17 +13,17 @@ use crate::containers::{
 
 /// Words for a server that belongs to a system, but does not serve its data.
 const HELPERS: &str = "arbiter coordinator controller sentinel witness";
-/// The same, unless it is the system under test.
-const COORDINATORS: [(&str, &str); 3] = [
-    ("etcd", "etcd"),
-    ("zookeeper", "zookeeper zoo zk"),
-    ("consul", "consul"),
-];
+/// The same, unless the system under test has its port.
+const COORDINATORS: [(u16, &str); 3] =
+    [(2379, "etcd"), (2181, "zookeeper zoo zk"), (8500, "consul")];
 /// Words for a tool that only uses the system.
 const TOOLS: &str = "admin app backup box cli client commander connect console consumer dashboard exporter express insight manager \
     producer redisinsight rest schema ui web";
 /// Words for a server with a copy of the data.
 const COPIES: &str = "follower leader master primary replica secondary slave standby";
+
+/// What a member should be like. It is dropped if no server is.
+type Wish<'a> = &'a dyn Fn(&Part, &Found) -> bool;
 
 fn has_word(text: &str, words: &str) -> bool {
     members::words(text).any(|word| words.split(' ').any(|it| it == word))
@@ -61,7 +61,7 @@ impl Part {
                 .any(|it| (self.command() + " ").contains(it))
             || COORDINATORS
                 .iter()
-                .any(|it| it.0 != sought.system && has_word(&self.service.name, it.1))
+                .any(|it| it.0 != sought.port && has_word(&self.service.name, it.1))
     }
 
     fn named_in<'a>(&self, names: &'a [String]) -> Option<&'a String> {
@@ -157,17 +157,15 @@ fn is_chosen(choice: &Choice, one: &Found) -> bool {
 fn members(all: &[Part], found: &[Found], sought: &Sought) -> Result<Choice, String> {
     let mut pool = Vec::from_iter(all.iter().zip(found));
     let stem = sought.system.get(..5).unwrap_or(&sought.system);
-    let wishes: [&dyn Fn(&Part, &Found) -> bool; 4] = [
+    let has_port =
+        |it: &Found| it.publishes(sought.port) || it.exposed_ports().contains(&sought.port);
+    let wishes: [Wish<'_>; 4] = [
         &|it, _| !is_set_up(it, all) && !it.is_wanted,
         &|it, found| found.publishes(sought.port) || !it.is_helper(sought),
-        &|it, found| found.publishes(sought.port) || !has_word(&it.title(), TOOLS),
-        &|it, found| {
-            found.exposed_ports().contains(&sought.port)
-                || found.publishes(sought.port)
-                || it.title().contains(stem)
-        },
+        &|it, found| has_port(found) || !has_word(&it.title(), TOOLS),
+        &|it, found| has_port(found) || it.title().contains(stem),
     ];
-    let is_wished = |pool: &[(&Part, &Found)], wish: &dyn Fn(&Part, &Found) -> bool| {
+    let is_wished = |pool: &[(&Part, &Found)], wish: Wish<'_>| {
         pool.iter()
             .any(|it| wish(it.0, it.1) && !members::is_proxy(it.1))
     };

@@ -70,7 +70,10 @@ impl Settings {
                 .arg("appendfsync")
                 .query_async(&mut server)
                 .await;
-            Ok((info, fsync.map(|(_, value): (String, String)| value)))
+            Ok((
+                info,
+                fsync.map(|mut pair: Vec<String>| pair.pop().unwrap_or_default()),
+            ))
         };
         let answers = kit::ask_all(nodes, ANSWER, ask);
         let (mut settings, mut unread) = (Self::default(), kit::first_failure(&answers));
