@@ -7,8 +7,8 @@ use subject::exit::{Exit, Failure};
 use crate::{
     args::HuntArgs,
     campaign::Shard,
-    config::Config,
-    execute::choose,
+    config::Sources,
+    execute::{choose, provision::fixed_size},
     hunt::{Terms, drive, dry_run},
     output::{terminal::Terminal, ui::last_words},
 };
@@ -34,7 +34,7 @@ fn terms(args: &HuntArgs) -> Result<Terms<'_>, Failure> {
             "{flag} belongs to `schism run`; a hunt has no use for it"
         )));
     }
-    let (config, layers) = Config::resolve(&args.run)?;
+    let (config, layers) = Sources::of(&args.run)?.sized(fixed_size).single()?;
     if !config.cases.is_empty() {
         return Err(Failure::usage(
             "the configuration lists cases, but a hunt draws its own; name a target, or a file without `cases`",

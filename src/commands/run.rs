@@ -29,7 +29,9 @@ pub(crate) fn run(args: &RunArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     if let Some(suite) = &args.campaign.resume {
         return campaign::resume(suite, args, terminal).map_err(refused);
     }
-    let sources = Sources::of(args).map_err(refused)?;
+    let sources = Sources::of(args)
+        .map_err(refused)?
+        .sized(crate::execute::provision::fixed_size);
     let (config, layers) = sources.config().map_err(refused)?;
     if campaign::is_one(args, &config) || !sources.names.is_empty() {
         return campaign::begin(args, &sources, &config, terminal).map_err(refused);

@@ -381,13 +381,7 @@ pub(crate) fn usual_file() -> Option<PathBuf> {
 impl Config {
     /// Resolves the configuration for a command line.
     pub(crate) fn resolve(args: &RunArgs) -> Result<(Self, Layers), Failure> {
-        let sources = Sources::of(args)?;
-        match sources.names {
-            // An argument that is neither a file nor a target is taken as the name of a case. This command cannot select cases,
-            // so it reports the argument as unknown.
-            [name, ..] => Err(Failure::usage(crate::registry::unknown(name))),
-            [] => sources.config(),
-        }
+        Sources::of(args)?.single()
     }
 
     /// Resolves and checks the configuration from its layers.

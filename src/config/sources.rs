@@ -19,6 +19,7 @@ pub(crate) struct Sources<'a> {
     target: Option<&'a str>,
     /// The remaining arguments, which are names of cases.
     pub(crate) names: &'a [String],
+    size: fn(&Config) -> Option<u8>,
 }
 
 /// An entry of `cases`.
@@ -59,7 +60,21 @@ impl<'a> Sources<'a> {
             file,
             target,
             names,
+            size: |_| None,
         })
+    }
+
+    /// Lets `size` set the number of a new lab's servers, for targets with which that is not the user's choice.
+    pub(crate) fn sized(self, size: fn(&Config) -> Option<u8>) -> Self {
+        Self { size, ..self }
+    }
+
+    /// Returns the configuration for a command that cannot select cases. It takes the name of one for an unknown target.
+    pub(crate) fn single(&self) -> Result<(Config, Layers), Failure> {
+        match self.names {
+            [name, ..] => Err(Failure::usage(registry::unknown(name))),
+            [] => self.config(),
+        }
     }
 
     /// Returns all layers, including an entry of `cases` if one is given.
@@ -88,7 +103,15 @@ impl<'a> Sources<'a> {
                 file.display()
             )));
         }
-        layers.count_nodes();
+        if let Some(count) = layers
+            .config()
+            .ok()
+            .filter(Config::has_own_lab)
+            .as_ref()
+            .and_then(self.size)
+        {
+            layers.tree["cluster"]["lab"] = count.into();
+        }
         layers.suit_target();
         Ok(layers)
     }

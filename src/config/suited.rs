@@ -34,17 +34,6 @@ const FOR_SWEEPS: [(&str, &str); 3] = [
 ];
 
 impl Layers {
-    /// Gives a new lab the number of servers that the target has, if that is not the user's choice. A run reports any error.
-    pub(super) fn count_nodes(&mut self) {
-        let config = self.config().ok().filter(Config::has_own_lab);
-        if let Some(count) = config
-            .as_ref()
-            .and_then(crate::execute::provision::fixed_size)
-        {
-            self.tree["cluster"]["lab"] = count.into();
-        }
-    }
-
     /// Replaces defaults that do not suit the target or its nodes. Keeps all values that were set explicitly.
     pub(super) fn suit_target(&mut self) {
         let cluster = self.tree.get("cluster");

@@ -46,6 +46,14 @@ pub(super) const GROUPS: [Group; 15] = [
                 "The program that makes the calls, with its arguments. It runs in the folder of the file. To a call that it does not know, it answers `\"fail\": \"unsupported\"`.",
             ),
             (
+                "exclusive",
+                "For a library, whose `stdio` has `{data}`: whether all clients of a lab's node share one instance of the program.",
+            ),
+            (
+                "client",
+                "A built-in client in place of `ops`: `postgres`, `mysql`, `redis`, `kafka`, `mongodb`, `etcd`, `nats` or `zookeeper`. Or a map with `name`, `user`, `password`, `inherit: [caveats, excuses]` and options of that target.",
+            ),
+            (
                 "sources",
                 "Further files and folders that the program needs. A run keeps a copy of them.",
             ),

@@ -242,10 +242,8 @@ fn clients_log_in_as_the_file_says() {
         ),
         ("mongodb", "environment: { OTHER_PASSWORD: no }", None, None),
     ] {
-        let mut target = TargetConfig {
-            adapter: system.to_owned(),
-            ..TargetConfig::default()
-        };
+        let mut target = TargetConfig::default();
+        system.clone_into(&mut target.adapter);
         read(&format!("db: {{ image: db, {service} }}")).complete(&mut target);
         assert_eq!(
             (

@@ -290,7 +290,7 @@ fn served(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     })
 }
 
-/// Returns the number of servers, if the target or its Compose file sets it.
+/// Returns the number of servers, if the target or its Compose file sets it. The run reports any error.
 pub(crate) fn fixed_size(config: &Config) -> Option<u8> {
     let entry = registry::find(&config.target.adapter).filter(|it| it.needs_cluster())?;
     match config.source {

@@ -105,6 +105,11 @@ const SHARED: &[(&str, &str)] = &[
     ("yarn.nodemanager.resource.memory-mb", "3072"),
     ("yarn.nodemanager.container-monitor.enabled", "false"),
     ("yarn.nodemanager.disk-health-checker.enable", "false"),
+    // The first check is made all the same, and a large disk that is 90% full has room enough.
+    (
+        "yarn.nodemanager.disk-health-checker.max-disk-utilization-per-disk-percentage",
+        "100",
+    ),
     ("yarn.app.mapreduce.am.resource.mb", "1024"),
     (
         "yarn.app.mapreduce.am.command-opts",
