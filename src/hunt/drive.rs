@@ -360,7 +360,10 @@ impl<'a> Drive<'a> {
                 longest: longest.min(for_states.unwrap_or_default()),
                 fail_fast: self.terms.args.run.campaign.until_fail && !tally.accepts_any(),
             },
-            crashes_are_due: for_states.is_some() && !room.yields && !is_urgent,
+            crashes_are_due: for_states.is_some()
+                && !tally.crashing.is_futile
+                && !room.yields
+                && !is_urgent,
             is_urgent,
             left: longest,
             replication_is_due: halves.replication_is_due(),

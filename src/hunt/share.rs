@@ -31,6 +31,8 @@ impl Halves {
 pub(super) struct Share {
     /// Whether a turn has begun.
     pub(super) has_begun: bool,
+    /// Whether a recording has lacked data, as all further ones would.
+    pub(super) is_futile: bool,
     spent: Duration,
     /// What the last turn took besides its states.
     overhead: Duration,

@@ -217,6 +217,11 @@ impl Tally {
                 *covered.strikes.entry(kind.clone()).or_default() += strikes;
             }
         }
+        self.crashing.is_futile |= plan.crashes.is_some()
+            && outcome
+                .why
+                .split("; ")
+                .any(|code| code == subject::health::ELSEWHERE);
         let keep = match outcome.verdict {
             _ if has_new_lead => true,
             Ending::Pass => false,

@@ -50,9 +50,9 @@ impl Part {
             .container
             .env
             .iter()
-            .filter(|it| it.0.ends_with("PROCESS_ROLES"));
+            .find(|it| it.0.ends_with("PROCESS_ROLES"));
         // A controller of Kafka may be a broker, too.
-        if let Some((_, roles)) = roles.last() {
+        if let Some((_, roles)) = roles {
             return !roles.contains("broker");
         }
         has_word(&self.title(), HELPERS)

@@ -573,7 +573,7 @@ impl Trial<'_> {
             Start::Serves => None,
             Start::Late(_) if self.crash.stage == Stage::Unformed => None,
             Start::Late(answer) => {
-                if let [node] = bench.cluster.nodes() {
+                if let [node] = bench.cluster.members() {
                     let said = self.log.watch.last_words(&node.name);
                     self.warning = signature::shape(said.warning().unwrap_or_default());
                 }
@@ -604,7 +604,7 @@ impl Trial<'_> {
         }
         recovered.failure.take().map_or(Ok(()), Err)?;
         let service = fresh.unwrap_or(&bench.service);
-        let is_alone = bench.cluster.nodes().len() == 1;
+        let is_alone = bench.cluster.members().len() == 1;
         let is_lost = recovered.lost || is_alone && !recovered.is_whole() || plan.stop.is_stopped();
         if is_first
             && !is_lost

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::Judged;
 
 /// The code of the doubt that the data is not on the disk that was struck.
-const ELSEWHERE: &str = "disk/data-elsewhere";
+pub const ELSEWHERE: &str = "disk/data-elsewhere";
 
 /// Files that hold no data, wherever they are.
 static TRIFLE: LazyLock<Regex> = LazyLock::new(|| {

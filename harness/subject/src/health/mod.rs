@@ -22,7 +22,7 @@ use nemesis::{Allowance, ProcessExit};
 use serde::{Deserialize, Serialize};
 
 pub use self::{
-    data::{Changed, Data},
+    data::{Changed, Data, ELSEWHERE},
     excuses::{Excuses, PASSING},
     exits::STARTED_AGAIN,
     replicas::{differing, is_settled, lags},
