@@ -83,7 +83,8 @@ impl kit::Product for Product {
             login: servers.login,
         });
         let clients = clients(Arc::clone(&access), &options, &servers.space);
-        let mut caveats = settings::caveats(&access, &servers.space);
+        let told = settings::caveats(&access, &servers.space);
+        let mut caveats = told.clone().unwrap_or_default();
         if !options.durable {
             caveats.push(Caveat::new(NOT_DURABLE).explains(LOSS));
         }
@@ -91,7 +92,7 @@ impl kit::Product for Product {
             access,
             space: servers.space,
         };
-        let service = serving(Attached::new(servers.at, others), clients);
+        let service = serving(Attached::new(servers.at, others), clients).unaware(told.err());
         Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 

@@ -23,16 +23,14 @@ struct Settings {
     addresses: String,
 }
 
-/// Returns the caveats that follow from the broker's settings for queues whose names begin with `space`. Returns none if the
-/// broker does not tell its settings. The health check then reports a broker that cannot be reached.
-pub(crate) fn caveats(access: &Access, space: &str) -> Vec<Caveat> {
+/// Returns the caveats that follow from the broker's settings for queues whose names begin with `space`.
+pub(crate) fn caveats(access: &Access, space: &str) -> Result<Vec<Caveat>, String> {
     // The caller may be inside an async runtime, which must not start another one.
     let ask = || kit::block_on(kit::within(TOLD, read(access, space)));
     let settings = std::thread::scope(|scope| scope.spawn(ask).join());
     settings
-        .ok()
-        .and_then(Result::ok)
-        .map_or_else(Vec::new, |settings| settings.caveats())
+        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        .map(|settings| settings.caveats())
 }
 
 async fn read(access: &Access, space: &str) -> Result<Settings, String> {
