@@ -99,7 +99,6 @@ impl Ui {
     }
 
     /// Returns an output that shows and records nothing.
-    #[cfg(feature = "agent")]
     pub(crate) fn muted(&self) -> Self {
         Self::new(
             &self.terminal.muted(),
