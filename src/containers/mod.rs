@@ -81,7 +81,9 @@ pub(crate) fn guard_password(config: &Config) -> Result<(), Failure> {
         (None, None) => return Ok(()),
     };
     let login = &config.target.login;
-    if login.password.is_some() && login.tls.is_none() && !login.has_certificates() {
+    let client = crate::registry::find(&config.target.adapter).and_then(|it| it.client());
+    let has_password = login.password.is_some() || client.is_some_and(|it| it.password.is_some());
+    if has_password && login.tls.is_none() && !login.has_certificates() {
         return Err(Failure::usage(format!(
             "target.tls: connections to {to} leave this machine and would expose the password; set this key to `unverified` \
              to encrypt them, or to `off` to accept the risk"

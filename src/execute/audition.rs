@@ -170,7 +170,11 @@ fn unserved(
     let failing = calls
         .into_iter()
         .find(|(_, (ok, all))| *ok == 0 && (*all >= FAILURES || seen.outcomes.ok == 0));
-    Ok(failing.zip(error).map(|((call, _), error)| {
-        format!("no {call} succeeded; the server said: {}", error.example)
-    }))
+    Ok(match failing.zip(error) {
+        Some(((call, _), error)) => Some(format!(
+            "no {call} succeeded; the server said: {}",
+            error.example
+        )),
+        None => (seen.outcomes.ok == 0).then(|| "no call succeeded".to_owned()),
+    })
 }

@@ -8,6 +8,15 @@ fn run(shell: &Shell, line: &str) -> Ended {
 }
 
 #[test]
+fn the_password_of_a_client_goes_to_no_host_unasked() {
+    let shell = Shell::new();
+    shell.write("mine.yaml", "{ adapter: mine, client: { name: etcd, user: app, password: sesame }, launch: { command: db } }");
+    run(&shell, "run mine.yaml --node 127.0.0.1:1")
+        .code(2)
+        .says("would expose the password");
+}
+
+#[test]
 fn a_dry_run_refuses_what_is_wrong_with_a_client_or_a_library() {
     let shell = Shell::new();
     let launch = "launch: { command: 'db {data}' }";

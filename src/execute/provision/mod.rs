@@ -320,6 +320,9 @@ pub(crate) fn usual_port(entry: &RegisteredTarget, config: &Config) -> Result<u1
 fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     let file = adapter_file(config)?;
     launchable(&file, &[])?;
+    if file.client().is_some() {
+        containers::guard_password(config)?;
+    }
     let (access, lab) = nodes(config, ui, || Ok(()))?;
     let cluster = access.connect()?;
     become_root(&cluster)?;
@@ -327,7 +330,6 @@ fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     let system = launchable(&file, cluster.nodes())?;
     let mut provisioned = match file.client() {
         Some(_) => {
-            containers::guard_password(config)?;
             let at = Vec::from_iter(
                 cluster
                     .nodes()
