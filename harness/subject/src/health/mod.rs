@@ -251,6 +251,11 @@ pub enum Remark {
         /// The step, and the reason.
         why: String,
     },
+    /// The run has nodes that serve no clients, such as sentinels.
+    Companions {
+        /// Their names.
+        nodes: Vec<String>,
+    },
     /// Any other line.
     #[serde(other)]
     Other,
@@ -286,6 +291,7 @@ pub struct Health {
     pub stalled: Stalled,
     retried: Vec<ProcessExit>,
     untold: Option<String>,
+    companions: Vec<String>,
     warnings: Vec<Cause>,
     pub(crate) cured: Option<(Vec<String>, String, Nanos)>,
 }
@@ -301,6 +307,7 @@ impl Health {
                 Remark::Retried(exit) => health.retried.push(exit),
                 Remark::Stalled(it) => health.stalled = it,
                 Remark::Untold { why } => _ = health.untold.get_or_insert(why),
+                Remark::Companions { nodes } => health.companions = nodes,
                 Remark::Warning(it) => health.warnings.push(it),
                 Remark::Cured {
                     nodes,
@@ -381,6 +388,18 @@ pub fn judge(run: &Circumstances) -> Judged {
         judged.warnings.extend(run.health.warnings.clone());
         if let Some(data) = &run.health.data {
             data.judge(&mut judged);
+        }
+        let verified = run
+            .faults
+            .iter()
+            .filter(|it| matches!(it.verified, Some((true, _))));
+        let mut struck = verified.flat_map(|it| &it.nodes).peekable();
+        if struck.peek().is_some() && struck.all(|it| run.health.companions.contains(it)) {
+            judged.warn(
+                "only-companions",
+                "the faults struck only companions, and no server that has clients".to_owned(),
+                "run for longer, or aim a fault at such a server: kill@n1",
+            );
         }
         if let Some(text) = run.health.untold.clone() {
             let (code, remedy) = (

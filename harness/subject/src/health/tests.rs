@@ -350,3 +350,18 @@ fn warn_only_turns_a_finding_into_a_warning() {
     judged.warnings = soften(&mut judged.checks[0], &lenient("crashed"));
     assert_eq!(codes(&judged), ["!crashed"]);
 }
+
+#[test]
+fn a_run_says_if_its_faults_struck_only_companions() {
+    let with = |companion: &str| {
+        let mut health = Health::from_iter([Entry::Terms(terms())]);
+        health.companions = vec![companion.to_owned()];
+        codes(&judge(&Circumstances {
+            health,
+            faults: vec![fault("kill")],
+            ..Circumstances::default()
+        }))
+    };
+    assert_eq!(with("n1"), ["!only-companions"]);
+    assert!(with("n2").is_empty());
+}
