@@ -70,6 +70,8 @@ impl Settings for RevisionSettings {
 const GAPLESS: &str = "gapless";
 /// A distance at which a revision is still to come, however fast the store is.
 const FAR: i64 = 1_000_000_000;
+/// A watch begins less than two to this power ahead of the newest revision.
+const AHEAD: i64 = 16;
 /// The number of values that each call may use.
 const VALUES: i64 = 4;
 /// The number of revisions that the final watches look back.
@@ -172,6 +174,8 @@ impl Calls {
                 let (from, to) = if self.rng.random() { (0, self.keys - 1) } else { (from, to) };
                 MvccCall::Follow { from, to, revision: self.revision() }
             }
+            // A client that comes from another member may ask for a revision that this one has not reached.
+            (69..72, _) if self.lacks.has("follow") => MvccCall::Follow { from: 0, to: self.keys - 1, revision: self.newest + (1 << (self.count % AHEAD)) },
             _ => self.put(from, 0),
         }
     }

@@ -146,7 +146,7 @@ fn serving(system: impl System + 'static, mut access: Access, options: Options) 
     access.watching = Watching {
         progress: options.progress,
         compactor: (options.compact == Some(true)).then(Arc::default),
-        compacted: Arc::default(),
+        ..Watching::default()
     };
     let clients = Clients {
         access,

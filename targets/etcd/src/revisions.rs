@@ -20,6 +20,9 @@ use crate::{
 
 /// How long a watch lasts. etcd serves the watches that lag every 100 ms.
 const WATCH: Duration = Duration::from_millis(150);
+/// How long it lasts on a member that lags by so many revisions, so that it is open while the member catches up. Impatient clients
+/// give up a call after a second.
+const LAGGING: (Duration, i64) = (Duration::from_millis(800), 20);
 
 impl EtcdClient {
     fn key(&self, key: i64) -> String {
@@ -155,12 +158,15 @@ impl EtcdClient {
     async fn follow(&mut self, request: Value) -> Result<MvccReturn, GatewayError> {
         self.revision = None;
         let mut stream = self.gateway.open("watch", &[request]).await?;
-        let (end, mut answer, mut events) =
-            (Instant::now() + WATCH, MvccReturn::default(), Vec::new());
+        let (began, newest) = (Instant::now(), self.watcher.newest().load(Relaxed));
+        let (mut end, mut answer, mut events) = (began + WATCH, MvccReturn::default(), Vec::new());
         while let Ok(message) = timeout_at(end, stream.next()).await {
             let message = message?;
             let result = message.get("result").ok_or_else(|| refusal(&message))?;
             answer.revision = requests::revision(&message).unwrap_or(answer.revision);
+            if is_true(result, "created") && answer.revision + LAGGING.1 < newest {
+                end = began + LAGGING.0;
+            }
             for event in result["events"].as_array().into_iter().flatten() {
                 events.push(self.revised(&event["kv"], event["type"] == "DELETE")?);
             }
@@ -217,6 +223,7 @@ impl Revised for EtcdClient {
             answer.refused = Some(error.refusal().ok_or(error)?);
             Ok::<_, GatewayError>(answer)
         })?;
+        self.watcher.newest().fetch_max(answer.revision, Relaxed);
         match (answer.refused, call) {
             (Some(MvccRefusal::Compacted), _) => {
                 answer.compacted = Some(self.compacted(call).await?)

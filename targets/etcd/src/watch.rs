@@ -54,6 +54,8 @@ pub(crate) struct Watching {
     pub(crate) compactor: Option<Arc<Compactor>>,
     /// The highest revision to which a client of `revisions` knows that etcd was compacted.
     pub(crate) compacted: Arc<AtomicI64>,
+    /// The highest revision in an answer to such a client.
+    pub(crate) newest: Arc<AtomicI64>,
 }
 
 /// The state of a client's watches.
@@ -98,6 +100,11 @@ impl Watcher {
     /// Returns the highest revision to which the clients know that etcd was compacted.
     pub(crate) fn compacted(&self) -> &AtomicI64 {
         &self.settings.compacted
+    }
+
+    /// Returns the highest revision that the clients have seen.
+    pub(crate) fn newest(&self) -> &AtomicI64 {
+        &self.settings.newest
     }
 
     /// Notes that the client needs nothing of a log up to this revision.
