@@ -42,6 +42,11 @@ impl Administration for Nats {
                 "consumer_leaders",
                 self.replicas_each() > 1,
             ),
+            (
+                "move-stream",
+                "stream_servers",
+                self.replicas_each() < self.nodes.len(),
+            ),
         ];
         let chore = |(name, look, possible): (&str, &str, bool)| {
             possible.then(|| Chore {

@@ -8,3 +8,7 @@
   workloads: [consumers, queue]
   since: { lose-unsynced: "2.10" }
   weight: 0.3
+# With a server to spare, streams can move.
+- nodes: [4]
+  options: { replicas: [3] }
+  since: { lose-unsynced: "2.10" }

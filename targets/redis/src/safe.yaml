@@ -13,3 +13,7 @@
 - nodes: [3, 5]
   options: { topology: [sentinel] }
   only: [maintenance, partition, kill, pause]
+- nodes: [6]
+  options: { topology: [cluster] }
+  only: [maintenance, move-leader, membership, partition, kill, pause]
+  weight: 4

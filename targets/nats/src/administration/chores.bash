@@ -98,6 +98,23 @@ move_consumer_leaders() {
 leader() { printf '%s;' "$(strings leader)"; }
 consumer_leaders() { each_consumer leader; }
 
+# Moves one replica of the clients' stream to a server that has none. NATS adds the new replica first.
+move_stream() {
+  local before
+  before=$(stream_servers) && within 5 main_stream || exit
+  echo "${schism_tells}nats request '\$JS.API.ACCOUNT.STREAM.MOVE.schism.$stream' '{}'"
+  system "\$JS.API.ACCOUNT.STREAM.MOVE.schism.$stream" '{}' || fail "$answer"
+  within 15 has_moved "$before" || fail "$stream has not moved"
+}
+has_moved() {
+  local now
+  now=$(stream_servers) && [[ $now != "$1" && ${now//[^;]/} == "${1//[^;]/}" ]]
+}
+stream_servers() {
+  within 5 main_stream && within 5 api "STREAM.INFO.$stream" || fail "$answer"
+  { strings leader; [[ $answer != *'"replicas":['* ]] || answer=${answer#*'"replicas":['} strings name; } | sort | tr '\n' ';'
+}
+
 # Prints whether the node $1 leads the clients' stream.
 leads() {
   within 5 main_stream && within 5 api "STREAM.INFO.$stream" || fail "$answer"
