@@ -50,7 +50,7 @@ pub(crate) use self::{
     paths::read_adapter,
     schedule::{CRASHES, STORY, SWEEP, Schedule, Sweep, can_be_read},
     sources::{EntryOf, Sources},
-    suited::FOR_CRASHES,
+    suited::{FOR_CRASHES, FOR_EPISODES, FOR_STORIES},
     supervised::SupervisedConfig,
     values::{Concurrency, Rate, Secret, SeedChoice},
 };

@@ -14,13 +14,13 @@ pub(crate) const FOR_CRASHES: [(&str, &str); 3] = [
     ("run.concurrency", "2n"),
 ];
 /// The defaults for a story. It makes its own reads, and one call at a time.
-const FOR_STORIES: [(&str, &str); 3] = [
+pub(crate) const FOR_STORIES: [(&str, &str); 3] = [
     ("faults", "terminate,kill"),
     ("run.concurrency", "1n"),
     ("run.op_timeout", "2s"),
 ];
 /// The defaults for a story in episodes. Many of its calls hang, and must leave clients for the next ones.
-const FOR_EPISODES: [(&str, &str); 3] = [
+pub(crate) const FOR_EPISODES: [(&str, &str); 3] = [
     ("faults", "partition,kill,pause"),
     ("run.concurrency", "24n"),
     ("run.op_timeout", "2s"),

@@ -97,6 +97,7 @@ fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Re
         helm,
         director: director.map_err(Failure::usage)?,
         is_loaded: false,
+        flooded: Vec::new(),
         all_read: false,
     };
     let (mut tally, mut written) = (Tally::default(), Ok(()));
@@ -157,6 +158,7 @@ struct Scene<'a> {
     helm: &'a Helm,
     director: Director<'a>,
     is_loaded: bool,
+    flooded: Vec<usize>,
     /// Whether every node answered reads before the first fault.
     all_read: bool,
 }
@@ -185,13 +187,22 @@ impl Scene<'_> {
     /// Makes the calls of a step. Returns false if more steps would only hide what has gone wrong.
     fn call(&mut self, told: &Told, nodes: &[usize]) -> bool {
         let (verb, settle, time) = (&told.step.verb, self.stage.settle, self.director.failover());
-        self.is_loaded =
-            (self.is_loaded || *verb == Verb::Load) && !matches!(verb, Verb::Settle | Verb::Agree);
-        self.helm.load(if self.is_loaded {
-            self.director.running()
-        } else {
-            Vec::new()
-        });
+        match verb {
+            Verb::Load => self.is_loaded = true,
+            Verb::Flood => self.flooded = nodes.to_vec(),
+            Verb::Settle | Verb::Agree => (self.is_loaded, self.flooded) = (false, Vec::new()),
+            _ => {}
+        }
+        let running = self.director.running();
+        self.helm.flood(
+            running
+                .iter()
+                .copied()
+                .filter(|at| self.flooded.contains(at))
+                .collect(),
+        );
+        self.helm
+            .load(if self.is_loaded { running } else { Vec::new() });
         let began = Instant::now();
         match *verb {
             Verb::Send(count) => self.send(&nodes.repeat(count as usize), Errand::Burst),

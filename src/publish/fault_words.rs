@@ -59,6 +59,10 @@ pub(super) fn of_step(Told { step, calls, .. }: &Told) -> String {
         Verb::Send(count) => format!("Send {count} writes to {node}, and do not wait for answers."),
         Verb::Read => format!("Send a read to {node}, and do not wait for the answer."),
         Verb::Load => "Keep sending requests to all nodes.".to_owned(),
+        Verb::Flood => format!("Keep sending writes to {node}, as fast as they are taken."),
+        Verb::Detain => format!(
+            "Drop the packets that clients send to {node} on their present connections. Let new connections work."
+        ),
         Verb::Wait(time) => format!("Wait for {time}."),
         Verb::Hold => format!("Delay all data on {which} {links}."),
         Verb::Release(count) => format!("Deliver the next {count} pieces on each link {links}."),
@@ -84,7 +88,9 @@ pub(super) fn of_step(Told { step, calls, .. }: &Told) -> String {
         Verb::Power => format!("Cut the power of {node}, and leave it off."),
         Verb::Clock(_) => format!("Make the wall clock wrong: {step}."),
         Verb::Stall => format!("Make the disk of {node} slow."),
-        Verb::Restore => format!("Make the clocks and the disks of {node} right again."),
+        Verb::Restore => format!(
+            "Make the clocks, the disks and the clients' connections of {node} right again."
+        ),
         Verb::Calls(_) if calls.is_empty() => "Send no request.".to_owned(),
         Verb::Calls(_) => format!("Send these requests, one after the other: {calls}."),
         Verb::Write => format!(

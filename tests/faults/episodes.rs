@@ -48,6 +48,22 @@ mod nightly {
     use super::*;
 
     #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn a_node_whose_clients_are_detained_serves_only_their_new_connections() {
+        let _alone = root::alone(&["etcd"]);
+        let shell = Shell::new();
+        let target = "target: etcd\ncluster: { lab: 3 }\nworkload: set-full";
+        tell(
+            &shell,
+            target,
+            "[flood n1+n2, wait 1s, detain n1, wait 3s, write n1, restore, settle]",
+        )
+        .code(0);
+        assert!(read(&shell, "faults.jsonl").contains("of the clients' packets"));
+        assert!(read(&shell, "verdict.json").contains("timeout"));
+    }
+
+    #[test]
     #[ignore = "needs root, sshd, nft, /dev/fuse and etcd"]
     fn a_node_with_a_slow_disk_gets_a_chore_and_a_paused_one_gets_none() {
         let _alone = root::alone(&["etcd"]);

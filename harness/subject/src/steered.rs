@@ -1,7 +1,7 @@
 //! The calls of an episode. Another thread says which node gets a write or a read, and no call waits for an earlier one.
 
 use std::{
-    collections::VecDeque,
+    collections::{BTreeMap, VecDeque},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
@@ -12,6 +12,9 @@ use history::{Codec, Event, Index, Moment, Nanos, Outcome, Process, Reason};
 const LOOK: u64 = 1_000_000;
 const STEADY: u64 = 20_000_000;
 
+/// The nanoseconds for which a write must have hung before the last free client of its node sends another. Each further client halves
+/// that. A server may never answer what it gets during an election, and if all clients waited, a failover would seem as long as their timeout.
+const LAST_CLIENT: u64 = 800_000_000;
 /// The number of the workload's last reads that stand for its data.
 const RECENT: usize = 2;
 
@@ -22,7 +25,7 @@ const DRAWS: usize = 32;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Errand {
-    /// A write.
+    /// A write, unless the node has few clients left, and one of them has just begun to wait for a write.
     Write,
     /// A write, unless it would take one of the last quarter of the node's clients.
     Burst,
@@ -30,6 +33,8 @@ pub enum Errand {
     Reads,
     /// The workload's next call, unless a quarter of the node's clients already wait.
     Steady,
+    /// A write, unless half of the node's clients already wait.
+    Flood,
 }
 
 /// What a node has done with the calls since [`Helm::listen`].
@@ -54,6 +59,7 @@ pub struct Helm(Arc<Mutex<Orders>>);
 struct Orders {
     due: VecDeque<(usize, Errand)>,
     loaded: VecDeque<usize>,
+    flooded: Vec<usize>,
     replies: Vec<Replies>,
     /// The workers whose open calls count for the replies, and whether each is a write.
     open: Vec<(usize, bool)>,
@@ -93,6 +99,11 @@ impl Helm {
         }
     }
 
+    /// Says which nodes get a write each millisecond, as far as they have free clients.
+    pub fn flood(&self, nodes: Vec<usize>) {
+        self.lock().flooded = nodes;
+    }
+
     /// Forgets the replies so far, and those to calls that are open.
     pub fn listen(&self) {
         let mut orders = self.lock();
@@ -129,6 +140,10 @@ pub(crate) struct Steered<O: Codec> {
     /// The workers that repeat a read. The workload does not hear of it.
     repeating: Workers,
     next_steady: Nanos,
+    /// For each node, the time of its next write in a flood.
+    next_flood: Vec<Nanos>,
+    /// The workers with an open write, and its beginning.
+    writing: BTreeMap<usize, Nanos>,
 }
 
 impl<O: Codec> Steered<O> {
@@ -139,6 +154,7 @@ impl<O: Codec> Steered<O> {
         changes: fn(&O::Call) -> bool,
     ) -> Self {
         let (recent, again, next_steady) = Default::default();
+        let next_flood = vec![Nanos(0); helm.lock().replies.len()];
         Self {
             helm,
             calls,
@@ -148,6 +164,8 @@ impl<O: Codec> Steered<O> {
             again,
             repeating: Workers::NONE,
             next_steady,
+            next_flood,
+            writing: BTreeMap::new(),
         }
     }
 
@@ -214,6 +232,11 @@ impl<O: Codec> Generator<O> for Steered<O> {
             orders.loaded.push_back(node);
             orders.due.push_back((node, Errand::Steady));
         }
+        let is_due = |node: &usize| orders.due.is_empty() && cx.now >= self.next_flood[*node];
+        for node in Vec::from_iter(orders.flooded.iter().copied().filter(is_due)) {
+            self.next_flood[node] = Nanos(cx.now.0 + LOOK);
+            orders.due.push_back((node, Errand::Flood));
+        }
         let nodes = orders.replies.len();
         let free_of = |node| {
             let mut own = Workers::NONE;
@@ -233,8 +256,14 @@ impl<O: Codec> Generator<O> for Steered<O> {
                 return Next::NotBefore(Nanos(cx.now.0 + LOOK));
             };
             let (free, each) = (free_of(node), cx.concurrency / nodes);
+            let gap = (2 * LAST_CLIENT) >> free.len().min(32);
+            let is_recent = |(worker, since): (&usize, &Nanos)| {
+                worker % nodes == node && cx.now.0 < since.0 + gap
+            };
             let spared = match errand {
+                Errand::Write if self.writing.iter().any(is_recent) => usize::MAX,
                 Errand::Burst => each / 4,
+                Errand::Flood => each / 2,
                 Errand::Steady => each * 3 / 4,
                 Errand::Write | Errand::Reads => 0,
             };
@@ -255,15 +284,25 @@ impl<O: Codec> Generator<O> for Steered<O> {
             self.calls.update(cx, event);
         }
         let outcome = match &event.moment {
-            Moment::Invoke(call) => return orders.open.push((worker, (self.changes)(call))),
+            Moment::Invoke(call) => {
+                let is_write = (self.changes)(call);
+                self.writing
+                    .extend(is_write.then_some((worker, event.time)));
+                return orders.open.push((worker, is_write));
+            }
             Moment::Complete(outcome) => outcome,
         };
         self.repeating.remove(worker);
+        self.writing.remove(&worker);
         let Some((_, is_write)) = orders.open.extract_if(.., |it| it.0 == worker).next() else {
             return;
         };
         orders.written += u64::from(is_write && matches!(outcome, Outcome::Ok(_)));
         let node = worker % orders.replies.len();
+        // Thousands of writes of unknown outcome would leave a checker without a verdict.
+        if matches!(outcome, Outcome::Info(_)) {
+            self.next_flood[node] = Nanos(cx.now.0 + STEADY * 5);
+        }
         let replies = &mut orders.replies[node];
         match outcome {
             Outcome::Ok(_) if is_write => replies.has_written = true,
@@ -313,6 +352,7 @@ mod tests {
             }))
         };
         assert_eq!(sent(Errand::Burst), [(1, true); 12]);
+        assert!(sent(Errand::Write).is_empty() && sent(Errand::Flood).is_empty());
         assert_eq!(sent(Errand::Reads), [(1, false); 4]);
     }
 }

@@ -8,7 +8,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use history::{Outcome, fault::FaultId};
+use history::{
+    Outcome,
+    fault::{FaultEvent, FaultId},
+};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_pcg::Pcg64;
 
@@ -57,6 +60,8 @@ pub struct Director<'a> {
     pub(super) reported: Option<usize>,
     /// The faults on nodes, by the word of the verb that ends each, and its node.
     lasting: BTreeMap<(&'static str, usize), FaultId>,
+    /// The nodes whose clients are delayed, each with the record of that fault.
+    pub(super) detained: BTreeMap<usize, FaultEvent>,
     /// The work of operators, which goes on beside the next steps.
     works: Vec<JoinHandle<Result<(), String>>>,
     started: Option<Instant>,
@@ -115,6 +120,7 @@ impl<'a> Director<'a> {
             leader,
             reported,
             lasting,
+            detained: BTreeMap::new(),
             works,
             started,
             failovers,
@@ -309,6 +315,13 @@ impl<'a> Director<'a> {
             self.network.filter()?;
         }
         match &step.verb {
+            Verb::Detain => {
+                let detained = nodes.iter().try_for_each(|at| self.detain(*at));
+                // A drawn story goes on where the nodes lack nft.
+                if self.tactician.is_none() {
+                    detained?;
+                }
+            }
             _ if step.needs_switch() => self.switch(step, nodes, links),
             Verb::Hold => self.network.set(links, Rule::Hold, leader),
             Verb::Cut => self.network.set(links, Rule::Cut, leader),
@@ -431,9 +444,11 @@ impl<'a> Director<'a> {
             self.started = Some(Instant::now());
         }
         let injector = self.injector;
-        at_once(&faults, |fault| heal(injector, *fault))
-            .into_iter()
-            .collect()
+        let mut results = at_once(&faults, |fault| heal(injector, *fault));
+        if *verb == Verb::Restore {
+            results.extend(nodes.iter().map(|at| self.admit(*at)));
+        }
+        results.into_iter().collect()
     }
 
     /// Begins the work of an operator.

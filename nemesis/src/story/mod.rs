@@ -3,9 +3,10 @@
 //!
 //! `step` has the language, `cast` knows the state of each node, `walk` draws steps, and `teller` carries them out.
 //!
-//! A story in *episodes* does not wait between its steps. `tactics` draws them, and `director` carries them out with `network` and `election`.
+//! A story in *episodes* does not wait between its steps. `tactics` draws them, and `director` carries them out with `network`, `detention` and `election`.
 
 mod cast;
+mod detention;
 mod director;
 mod election;
 mod network;

@@ -178,7 +178,7 @@ impl<'a> Network<'a> {
         Some((parts.join(", "), hit, groups))
     }
 
-    fn event(&self, what: String, nodes: &[usize], sides: &[Vec<usize>]) -> FaultEvent {
+    pub(super) fn event(&self, what: String, nodes: &[usize], sides: &[Vec<usize>]) -> FaultEvent {
         let now: Nanos = self.injector.now();
         FaultEvent {
             time: now,

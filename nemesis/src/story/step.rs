@@ -139,8 +139,12 @@ pub enum Verb {
     Clock(Wrong),
     /// Makes the disk of a node slow.
     Stall,
-    /// Makes the clock or the disk right again.
+    /// Makes the clock, the disk or the clients' connections right again.
     Restore,
+    /// Keeps sending nodes as many writes as they take, until the cluster settles.
+    Flood,
+    /// Delays what clients send to a node on their present connections, while new ones work.
+    Detain,
 }
 
 /// The part that a node plays when a step begins.
@@ -173,7 +177,7 @@ pub struct Step {
 }
 
 /// The verbs that no further word belongs to.
-const PLAIN: [Verb; 24] = [
+const PLAIN: [Verb; 26] = [
     Verb::Write,
     Verb::Stop,
     Verb::Kill,
@@ -198,6 +202,8 @@ const PLAIN: [Verb; 24] = [
     Verb::Power,
     Verb::Stall,
     Verb::Restore,
+    Verb::Flood,
+    Verb::Detain,
 ];
 
 impl Verb {
@@ -236,6 +242,8 @@ impl Verb {
             Self::Clock(_) => "clock",
             Self::Stall => "stall",
             Self::Restore => "restore",
+            Self::Flood => "flood",
+            Self::Detain => "detain",
         }
     }
 
@@ -250,6 +258,7 @@ impl Verb {
             | Self::Reset
             | Self::Sent(_)
             | Self::Trickle(_)
+            | Self::Detain
             | Self::Elect => Some(Kind::Partition),
             Self::Pause => Some(Kind::Pause),
             Self::Power => Some(Kind::LoseUnsynced),
@@ -306,7 +315,7 @@ impl Step {
         }
     }
 
-    /// Returns whether only a [`Switch`](crate::Switch) can carry out the step.
+    /// Returns whether only a lab with a [`Switch`](crate::Switch) can carry out the step.
     pub fn needs_switch(&self) -> bool {
         self.is_busiest
             || matches!(
@@ -315,6 +324,7 @@ impl Step {
                     | Verb::Drip
                     | Verb::Sent(_)
                     | Verb::Trickle(_)
+                    | Verb::Detain
                     | Verb::Strand
                     | Verb::Reset
             )

@@ -1,6 +1,8 @@
 //! Draws episodes: short stories that begin and end with a healthy cluster. They know no protocol, only that replication goes wrong
 //! when leaders change quickly, and when messages come late. They are written in the words of users. The first node leads at the beginning.
 
+mod busy;
+
 use std::{collections::BTreeMap, panic::Location};
 
 use rand::{RngExt as _, SeedableRng as _, seq::SliceRandom as _};
@@ -35,10 +37,16 @@ pub enum Tactic {
     Clock,
     /// Followers with slow disks make a majority, and then crash.
     Stall,
+    /// A follower falls far behind, and is disturbed while it catches up.
+    Behind,
+    /// The leader hands over while messages are late.
+    Handover,
+    /// The retries of clients overtake their first requests.
+    Retry,
 }
 
 /// Each tactic with its name, how often it comes in a round, and whether it needs a switch.
-const ROUND: [(Tactic, &str, usize, bool); 9] = [
+const ROUND: [(Tactic, &str, usize, bool); 12] = [
     (Tactic::Plain, "plain", 1, false),
     (Tactic::Chain, "chain", 5, false),
     (Tactic::Late, "late", 4, true),
@@ -48,6 +56,9 @@ const ROUND: [(Tactic, &str, usize, bool); 9] = [
     (Tactic::Slow, "slow", 1, true),
     (Tactic::Clock, "clock", 2, false),
     (Tactic::Stall, "stall", 2, false),
+    (Tactic::Behind, "behind", 3, true),
+    (Tactic::Handover, "handover", 2, true),
+    (Tactic::Retry, "retry", 1, true),
 ];
 
 pub(super) struct Tactician {
@@ -81,6 +92,9 @@ impl Tactician {
             let lacks = match tactic {
                 Tactic::Clock if !kinds.contains(&Kind::WrongClock) => Some("the fault clock"),
                 Tactic::Stall if !kinds.contains(&Kind::Disk) => Some("the fault disk"),
+                Tactic::Handover if !kinds.contains(&Kind::MoveLeader) => {
+                    Some("the fault move-leader")
+                }
                 _ => (needs_switch && !has_switch).then_some("a lab of its own, such as --lab 3"),
             };
             match (lacks, options.tactics.contains(&tactic)) {
@@ -142,6 +156,9 @@ impl Tactician {
             Tactic::Slow => self.slow(),
             Tactic::Clock => self.clock(&leader),
             Tactic::Stall => self.stall(&leader),
+            Tactic::Behind => self.behind(&leader),
+            Tactic::Handover => self.handover(&leader),
+            Tactic::Retry => self.retry(&leader),
         }
         self.maybe(0.3, "reset all");
         self.say("settle");

@@ -60,9 +60,7 @@ impl Swarm {
             return Err(Failure::usage("no safe setup withstands a crash"));
         }
         self.put(layers, "faults", kinds)?;
-        for (path, value) in FOR_CRASHES.iter().filter(|(path, _)| *path != "faults") {
-            self.put(layers, path, value)?;
-        }
+        self.suit(layers, &FOR_CRASHES)?;
         let config = layers.config()?;
         let of_setup = (self.setups.len() > 1).then(|| format!(" in setup {}", setup + 1));
         let (workload, faults) = (config.workload.0, config.faults.name());

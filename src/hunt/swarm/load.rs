@@ -51,7 +51,7 @@ fn weight(workload: &str, manner: Manner) -> f64 {
         (_, Manner::Crashes) => 1.0,
         // Each of their reads shows all writes so far, and calls without an answer cost their checkers nothing.
         (ListAppend::NAME, Manner::Replication) => 12.0,
-        (Sets::NAME | Logs::NAME, Manner::Replication) => 6.0,
+        (Sets::NAME | Logs::NAME | Revisions::NAME, Manner::Replication) => 6.0,
         (_, Manner::Replication) => {
             if can_be_read(workload) {
                 1.0
@@ -60,7 +60,7 @@ fn weight(workload: &str, manner: Manner) -> f64 {
             }
         }
         // These follow the state of a node while it is replaced by a snapshot.
-        (Watches::NAME | Logs::NAME | Queues::NAME, Manner::Behind) => 6.0,
+        (Watches::NAME | Revisions::NAME | Logs::NAME | Queues::NAME, Manner::Behind) => 6.0,
         (
             ListAppend::NAME
             | Watches::NAME

@@ -548,6 +548,12 @@ impl Swarm {
         }
     }
 
+    /// Sets the defaults that a schedule has in an ordinary run, except for its faults.
+    fn suit(&self, layers: &mut Layers, defaults: &[(&str, &str)]) -> Result<(), Failure> {
+        let mut others = defaults.iter().filter(|(path, _)| *path != "faults");
+        others.try_for_each(|(path, value)| self.put(layers, path, value))
+    }
+
     /// Draws the number of a setup and a number of nodes. Setups that agree with the user's settings come first. Also returns the deck's
     /// name for the choice.
     fn setup(
@@ -870,6 +876,25 @@ mod tests {
                 plan.what
             );
         }
+    }
+
+    #[cfg(feature = "etcd")]
+    #[test]
+    fn episodes_have_clients_to_spare_as_in_an_ordinary_run() {
+        let (swarm, none) = (
+            swarm("etcd", &[("workload", "register".into())]),
+            BTreeSet::new(),
+        );
+        let (mut deck, mut now) = (Deck::new(Seed(7), Drawn::new()), situation(&none, false));
+        (now.replication_is_due, now.left) = (true, now.longest);
+        let run = swarm
+            .draw(&mut deck, &now)
+            .unwrap()
+            .layers
+            .config()
+            .unwrap()
+            .run;
+        assert_eq!((run.concurrency.of(1), run.op_timeout.0.as_secs()), (24, 2));
     }
 
     #[cfg(feature = "postgres")]

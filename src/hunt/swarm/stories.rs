@@ -12,7 +12,7 @@ use workloads::{ListAppend, Workload as _};
 
 use super::{HUNT, Situation, Swarm};
 use crate::{
-    config::{Layers, NodeSource, STORY},
+    config::{FOR_EPISODES, FOR_STORIES, Layers, NodeSource, STORY},
     hunt::{
         deck::Deck,
         setup::{Progress, Setup},
@@ -68,6 +68,7 @@ impl Swarm {
                 "faults",
                 Vec::from_iter(KINDS.into_iter().filter(|it| stress.has(*it))),
             )?;
+            self.suit(layers, &FOR_STORIES)?;
             let walk = json!({ "majority": promises(Progress::Majority), "memory": self.memory });
             return self.put(layers, "schedule", json!({ STORY: walk }));
         }
@@ -81,7 +82,8 @@ impl Swarm {
             }
             Kind::Disk => has_disk && stress.has(*kind),
             Kind::Membership => stress.has(*kind) && deck.chance(0.3),
-            Kind::Terminate | Kind::MoveLeader => false,
+            Kind::MoveLeader => stress.has(*kind) && deck.chance(0.5),
+            Kind::Terminate => false,
             _ => stress.has(*kind),
         };
         self.put(
@@ -136,8 +138,9 @@ impl Swarm {
         let name = config.workload.0;
         if !crate::config::can_be_read(name) {
             // Each client may be a consumer.
-            return self.put(layers, "run.concurrency", "4n");
+            return self.put(layers, "run.concurrency", "8n");
         }
+        self.suit(layers, &FOR_EPISODES)?;
         if crate::repeat::shrink::sizes(&config)
             .iter()
             .any(|it| it.0 == "keys")
