@@ -292,6 +292,8 @@ pub struct Health {
     retried: Vec<ProcessExit>,
     untold: Option<String>,
     companions: Vec<String>,
+    /// The digests before the last ones.
+    earlier: Vec<Digests>,
     warnings: Vec<Cause>,
     pub(crate) cured: Option<(Vec<String>, String, Nanos)>,
 }
@@ -342,7 +344,7 @@ impl FromIterator<Entry> for Health {
                 Entry::Restart(restart) => health.restarts.push(restart),
                 Entry::Writes(writes) => health.writes = Some(writes),
                 Entry::Standstill(standstill) => health.standstill = Some(standstill),
-                Entry::Digests(digests) => health.digests = Some(digests),
+                Entry::Digests(digests) => health.earlier.extend(health.digests.replace(digests)),
                 Entry::Other => {}
             }
         }

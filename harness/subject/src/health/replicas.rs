@@ -109,6 +109,24 @@ fn stuck(excuses: &Excuses<'_>, last: &Digests, digests: &[Digest]) -> Outcome {
     outcome
 }
 
+/// Withholds a pass if nodes have differed during the run. A later write may hide that from the last digests.
+fn doubt_earlier(excuses: &Excuses<'_>, outcome: &mut Outcome) {
+    for Digests { at, digests, .. } in &excuses.health.earlier {
+        let due = digests
+            .iter()
+            .filter(|it| excuses.for_divergence(&it.node, *at).is_none());
+        if let Some(group) = groups(due).into_iter().find(|group| differs(group)) {
+            let what = format!(
+                "at {} of {}, {}, but the last digests do not show that",
+                group[0].position,
+                group[0].of,
+                title(&group)
+            );
+            outcome.doubt(UNPROVEN, what, "see the digests in health.jsonl, and in the logs whether the system has repaired the copy");
+        }
+    }
+}
+
 /// Adds the check `replicas`, if any two nodes could be compared.
 pub(super) fn judge(excuses: &Excuses<'_>, judged: &mut Judged) {
     let Some(
@@ -124,6 +142,7 @@ pub(super) fn judge(excuses: &Excuses<'_>, judged: &mut Judged) {
     let is_due = |d: &&Digest| why(d).is_none() && !judged.may_be_down.contains(&d.node);
     let due = Vec::from_iter(digests.iter().filter(is_due).cloned());
     let mut outcome = stuck(excuses, last, &due);
+    doubt_earlier(excuses, &mut outcome);
     let all = groups(digests);
     let broken = all.iter().filter(|group| differs(group)).flatten();
     if let Some((node, why)) = broken.filter_map(|d| Some((&d.node, excuse(d)?))).next() {

@@ -365,3 +365,15 @@ fn a_run_says_if_its_faults_struck_only_companions() {
     assert_eq!(with("n1"), ["!only-companions"]);
     assert!(with("n2").is_empty());
 }
+
+#[test]
+fn a_difference_that_a_later_write_hides_is_no_pass() {
+    let after = |first: &str, last: &str| {
+        let each = [("3", first), ("4", last)]
+            .map(|(at, own)| digests(&[("n1", at, own), ("n2", at, "a")]));
+        codes(&judged(terms(), "partition", each.into(), ""))
+    };
+    assert!(after("a", "a").is_empty());
+    assert_eq!(after("b", "a"), [super::nodes::UNPROVEN]);
+    assert_eq!(after("b", "b"), ["diverged"]);
+}
