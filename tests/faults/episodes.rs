@@ -56,7 +56,7 @@ mod nightly {
         tell(
             &shell,
             target,
-            "[flood n1+n2, wait 1s, detain n1, wait 3s, write n1, restore, settle]",
+            "[flood n1+n2, wait 1s, detain n1, read n2, wait 3s, write n1, restore, settle]",
         )
         .code(0);
         assert!(read(&shell, "faults.jsonl").contains("of the clients' packets"));
