@@ -60,7 +60,12 @@ mod nightly {
         )
         .code(0);
         assert!(read(&shell, "faults.jsonl").contains("of the clients' packets"));
-        assert!(read(&shell, "verdict.json").contains("timeout"));
+        let calls = lines(&shell, "history.jsonl");
+        assert!(
+            calls
+                .iter()
+                .any(|it| it["error"] == "timeout" && it["node"] == "n1")
+        );
     }
 
     #[test]
