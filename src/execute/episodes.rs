@@ -69,7 +69,7 @@ fn with_switch(
     if !stage.config.has_own_lab() {
         stage.watch.ui.note(
             "only a lab of the run's own has a switch. Here, each change of links takes about a second, cuts both directions and loses \
-             data; the steps release, drip, strand, reset, sent and trickle are left out",
+             data; the steps release, drip, strand, reset, sent, trickle and detain are left out",
         );
         return work(None);
     }

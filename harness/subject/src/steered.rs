@@ -294,15 +294,15 @@ impl<O: Codec> Generator<O> for Steered<O> {
         };
         self.repeating.remove(worker);
         self.writing.remove(&worker);
-        let Some((_, is_write)) = orders.open.extract_if(.., |it| it.0 == worker).next() else {
-            return;
-        };
-        orders.written += u64::from(is_write && matches!(outcome, Outcome::Ok(_)));
         let node = worker % orders.replies.len();
         // Thousands of writes of unknown outcome would leave a checker without a verdict.
         if matches!(outcome, Outcome::Info(_)) {
             self.next_flood[node] = Nanos(cx.now.0 + STEADY * 5);
         }
+        let Some((_, is_write)) = orders.open.extract_if(.., |it| it.0 == worker).next() else {
+            return;
+        };
+        orders.written += u64::from(is_write && matches!(outcome, Outcome::Ok(_)));
         let replies = &mut orders.replies[node];
         match outcome {
             Outcome::Ok(_) if is_write => replies.has_written = true,

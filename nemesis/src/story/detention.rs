@@ -1,13 +1,13 @@
 //! Lets the retry of a client overtake its first request. Clients do not pass the switch, so a node drops the packets of their present
 //! connections. TCP sends them again later, even if the client has closed the connection by then.
 
-use control::{Command, RemoteExt as _};
+use control::{Cluster, Command, RemoteExt as _};
 
 use super::director::Director;
 
-/// Arguments: the addresses of all nodes, and the port for clients.
+/// Arguments: the addresses of all nodes, the port for clients, and perhaps a flag for `nft`.
 const DETAIN: &str = r#"
-nft -f - <<END
+nft ${3:-} -f - <<END
 table ip schism_detained {
   set fresh { type inet_service; flags dynamic; size 65535; }
   chain input {
@@ -24,6 +24,14 @@ const ADMIT: &str = r#"
 nft list table ip schism_detained | sed -n 's/.*counter packets \([0-9]*\).*/\1/p'
 nft delete table ip schism_detained
 "#;
+
+/// Returns whether the nodes of a lab, which are all alike, take these rules.
+pub(super) fn can_detain(lab: &Cluster) -> bool {
+    let check = Command::script(DETAIN, ["192.0.2.1", "1", "--check"]).root();
+    lab.nodes()
+        .first()
+        .is_some_and(|node| lab.remote(&node.name).run(&check).is_ok())
+}
 
 impl Director<'_> {
     /// Begins to delay the requests to a node.

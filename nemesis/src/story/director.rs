@@ -19,7 +19,7 @@ use super::{
     Role, Step, Story, Told, Verb,
     network::{Network, between, heal},
     step::ALL,
-    tactics::Tactician,
+    tactics::{Means, Tactician},
 };
 use crate::{
     Faults, Injector, Order, Switch,
@@ -81,11 +81,13 @@ impl<'a> Director<'a> {
         let (tactician, due) = match story {
             Story::Written(steps) => (None, steps.clone().into()),
             Story::Drawn(walk) => {
-                let means = (
-                    faults.kinds(),
-                    super::chores(injector, faults),
-                    network.switch.is_some(),
-                );
+                let has_switch = network.switch.is_some();
+                let means = Means {
+                    kinds: faults.kinds(),
+                    chores: super::chores(injector, faults),
+                    has_switch,
+                    can_detain: has_switch && super::detention::can_detain(injector.subject().0),
+                };
                 (
                     Some(Tactician::new(walk, network.names.clone(), means, seed)?),
                     VecDeque::new(),
@@ -315,13 +317,7 @@ impl<'a> Director<'a> {
             self.network.filter()?;
         }
         match &step.verb {
-            Verb::Detain => {
-                let detained = nodes.iter().try_for_each(|at| self.detain(*at));
-                // A drawn story goes on where the nodes lack nft.
-                if self.tactician.is_none() {
-                    detained?;
-                }
-            }
+            Verb::Detain => nodes.iter().try_for_each(|at| self.detain(*at))?,
             _ if step.needs_switch() => self.switch(step, nodes, links),
             Verb::Hold => self.network.set(links, Rule::Hold, leader),
             Verb::Cut => self.network.set(links, Rule::Cut, leader),

@@ -61,6 +61,14 @@ const ROUND: [(Tactic, &str, usize, bool); 12] = [
     (Tactic::Retry, "retry", 1, true),
 ];
 
+/// What a run offers to the tactics.
+pub(super) struct Means {
+    pub(super) kinds: Vec<Kind>,
+    pub(super) chores: Vec<String>,
+    pub(super) has_switch: bool,
+    pub(super) can_detain: bool,
+}
+
 pub(super) struct Tactician {
     options: Walk,
     /// Whether the system has kept a leader that was cut off, so that only a crash can replace it.
@@ -81,7 +89,12 @@ impl Tactician {
     pub(super) fn new(
         options: &Walk,
         names: Vec<String>,
-        (kinds, chores, has_switch): (Vec<Kind>, Vec<String>, bool),
+        Means {
+            kinds,
+            chores,
+            has_switch,
+            can_detain,
+        }: Means,
         seed: u64,
     ) -> Result<Self, String> {
         if names.len() < 3 || !kinds.contains(&Kind::Partition) {
@@ -95,6 +108,7 @@ impl Tactician {
                 Tactic::Handover if !kinds.contains(&Kind::MoveLeader) => {
                     Some("the fault move-leader")
                 }
+                Tactic::Retry if has_switch && !can_detain => Some("nftables on the nodes"),
                 _ => (needs_switch && !has_switch).then_some("a lab of its own, such as --lab 3"),
             };
             match (lacks, options.tactics.contains(&tactic)) {
@@ -470,16 +484,47 @@ mod tests {
     use super::*;
     use crate::story::Verb;
 
-    fn steps(walk: &Walk, size: usize, kinds: &[Kind]) -> Vec<Step> {
-        let names = (1..=size).map(|n| format!("n{n}")).collect();
-        let mut tactician = Tactician::new(
+    fn tactician(
+        walk: &Walk,
+        size: usize,
+        kinds: &[Kind],
+        can_detain: bool,
+    ) -> Result<Tactician, String> {
+        let means = Means {
+            kinds: kinds.to_vec(),
+            chores: vec!["compact".into()],
+            has_switch: true,
+            can_detain,
+        };
+        Tactician::new(
             walk,
-            names,
-            (kinds.to_vec(), vec!["compact".into()], true),
+            (1..=size).map(|n| format!("n{n}")).collect(),
+            means,
             1,
         )
-        .unwrap();
+    }
+
+    fn steps(walk: &Walk, size: usize, kinds: &[Kind]) -> Vec<Step> {
+        let mut tactician = tactician(walk, size, kinds, true).unwrap();
         (0..300).flat_map(|_| tactician.episode()).collect()
+    }
+
+    #[test]
+    fn nodes_without_nftables_get_no_retry() {
+        let has_retry = |tactic, can_detain| {
+            let walk = Walk {
+                tactics: vec![tactic],
+                ..Walk::default()
+            };
+            tactician(&walk, 3, Kind::ALL, can_detain)
+                .map(|it| it.round.iter().any(|it| it.0 == Tactic::Retry))
+        };
+        assert_eq!(has_retry(Tactic::All, true), Ok(true));
+        assert_eq!(has_retry(Tactic::All, false), Ok(false));
+        assert_eq!(
+            has_retry(Tactic::Retry, false),
+            Err("the tactic retry needs nftables on the nodes".into())
+        );
     }
 
     #[test]
