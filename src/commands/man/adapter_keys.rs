@@ -308,7 +308,7 @@ pub(super) const GROUPS: [Group; 15] = [
     },
     Group {
         title: "A package",
-        about: "An entry of `release.from`. It has exactly one of the first five keys.",
+        about: "An entry of `release.from`. It has exactly one of the first six keys.",
         place: "release: { from: [{ KEY }] }",
         keys: &[
             ("conda", "A package of conda-forge."),
@@ -316,6 +316,7 @@ pub(super) const GROUPS: [Group; 15] = [
             ("go", "A Go module whose root is the program."),
             ("maven", "A Maven artifact, `GROUP:NAME`."),
             ("npm", "An npm package."),
+            ("pypi", "A package of PyPI. It goes into the folder `lib`."),
             (
                 "with",
                 "For conda and Debian: further packages, separated by spaces. For Maven: a `pom.xml`, in which `${release}` is the version.",

@@ -37,6 +37,7 @@ struct Package {
     go: Option<String>,
     maven: Option<String>,
     npm: Option<String>,
+    pypi: Option<String>,
     with: String,
     arrange: String,
 }
@@ -58,17 +59,17 @@ fn kept(text: &str) -> &'static str {
 impl Package {
     fn source(&self, program: &'static str) -> Result<Source, String> {
         let with = kept(&self.with);
-        let named = [&self.conda, &self.debian, &self.go, &self.maven, &self.npm];
-        let (source, usual) = match named.map(|name| name.as_deref().map(kept)) {
-            [Some(name), None, None, None, None] => (Source::conda(name, with), ""),
-            [None, Some(name), None, None, None] => (Source::debian(name, with), DEBIAN),
-            [None, None, Some(name), None, None] => (Source::go(name, program), ""),
-            [None, None, None, Some(name), None] => (Source::maven(name, with), ""),
-            [None, None, None, None, Some(name)] => (Source::npm(name), ""),
-            _ => {
-                let why = "release.from: each entry needs exactly one of conda, debian, go, maven and npm";
-                return Err(why.to_owned());
-            }
+        let name = |said: &Option<String>| said.as_deref().map(kept);
+        let named = [
+            name(&self.conda).map(|it| (Source::conda(it, with), "")),
+            name(&self.debian).map(|it| (Source::debian(it, with), DEBIAN)),
+            name(&self.go).map(|it| (Source::go(it, program), "")),
+            name(&self.maven).map(|it| (Source::maven(it, with), "")),
+            name(&self.npm).map(|it| (Source::npm(it), "")),
+            name(&self.pypi).map(|it| (Source::pypi(it), "")),
+        ];
+        let [(source, usual)] = Vec::from_iter(named.into_iter().flatten())[..] else {
+            return Err("release.from: each entry needs exactly one of conda, debian, go, maven, npm and pypi".to_owned());
         };
         Ok(source.arranged(kept(&format!("{usual}\n{}", self.arrange))))
     }
@@ -168,7 +169,10 @@ pub(crate) fn chosen(
     }
     let release = Release::new(software, chosen)?;
     let program = software.files[0];
-    if program.contains('/') && (!release.is_usual() || release.upgrades().is_some()) {
+    if program == launch.first_word()
+        && program.contains('/')
+        && (!release.is_usual() || release.upgrades().is_some())
+    {
         return Err(format!(
             "another release would have no effect, because `launch.command` starts {program}; name the program without a folder"
         ));

@@ -360,6 +360,7 @@ fn tool(registry: Registry) -> &'static str {
         Registry::Go => "go",
         Registry::Maven => "mvn",
         Registry::Npm => "npm",
+        Registry::Pypi => "pip3",
     }
 }
 
@@ -371,6 +372,7 @@ fn word(registry: Registry) -> &'static str {
         Registry::Go => "go",
         Registry::Maven => "maven",
         Registry::Npm => "npm",
+        Registry::Pypi => "pypi",
     }
 }
 

@@ -72,4 +72,10 @@ npm_fetch() {
   npm pack --ignore-scripts "$package@$version" && tar -xzf ./*.tgz --no-same-owner --strip-components=1 && rm ./*.tgz
 }
 
+pypi_versions() {
+  said=$(pip3 index versions "$package") || return
+  printf '%s\n' "$said" | sed -n 's/^Available versions: //p' | tr -s ', ' '\n'
+}
+pypi_fetch() { pip3 install --target lib "$package==$version"; }
+
 "${registry}_$verb"

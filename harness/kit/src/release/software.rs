@@ -108,6 +108,7 @@ pub(super) enum Registry {
     Go,
     Maven,
     Npm,
+    Pypi,
 }
 
 impl Source {
@@ -149,6 +150,11 @@ impl Source {
         Self::new(Registry::Npm, package, "")
     }
 
+    /// Returns a package of PyPI, which goes into the folder `lib` with its dependencies.
+    pub const fn pypi(package: &'static str) -> Self {
+        Self::new(Registry::Pypi, package, "")
+    }
+
     /// Makes users write this prefix before the versions of the source: `valkey-9.1.0`, `valkey-latest`.
     #[must_use]
     pub const fn prefixed(mut self, prefix: &'static str) -> Self {
@@ -179,6 +185,7 @@ impl Source {
             Registry::Go => "Go modules",
             Registry::Maven => "Maven",
             Registry::Npm => "npm",
+            Registry::Pypi => "PyPI",
         }
     }
 }
