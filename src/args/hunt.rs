@@ -45,6 +45,9 @@ pub(crate) struct HuntArgs {
     /// Inject all faults at random times, and none at file operations or log lines.
     #[arg(long, help_heading = "Search")]
     pub(crate) blind: bool,
+    /// Spend all the time on live faults in clusters of several nodes. Needs --lab 3 or more.
+    #[arg(long, conflicts_with = "blind", help_heading = "Search")]
+    pub(crate) replication: bool,
 }
 
 fn searching(help: &'static str) -> impl FnOnce(Arg) -> Arg {

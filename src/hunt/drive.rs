@@ -170,6 +170,11 @@ impl<'a> Drive<'a> {
             return Err(stopped);
         }
         swarm.learn(survey?)?;
+        if terms.args.replication && !swarm.can_replicate() {
+            return Err(Failure::usage(
+                "--replication needs --lab 3 or more, and chooses the faults and the schedule itself",
+            ));
+        }
         hunt.system = registry::name_of(&swarm.config.target.adapter);
         hunt.seed = seed_text(terms.seed);
         hunt.shard = terms.shard.map(|shard| format!("shard {shard}"));
@@ -343,6 +348,7 @@ impl<'a> Drive<'a> {
         let (elapsed, budget) = (self.began.elapsed(), self.terms.budget);
         let is_urgent = tally.lacks_ordeal() && elapsed >= budget / 4 && *urged < URGED;
         *urged += u32::from(is_urgent);
+        let strikes_several = is_urgent || self.terms.args.replication;
         let for_states = match self.swarm.only_crashes() {
             true => Some(budget / 2),
             false => tally.crashing.due(elapsed, budget),
@@ -363,8 +369,8 @@ impl<'a> Drive<'a> {
             crashes_are_due: for_states.is_some()
                 && !tally.crashing.is_futile
                 && !room.yields
-                && !is_urgent,
-            is_urgent,
+                && !strikes_several,
+            strikes_several,
             left: longest,
             replication_is_due: halves.replication_is_due(),
         };

@@ -84,7 +84,7 @@ pub(super) struct Situation<'a> {
     /// The same for replication.
     pub(super) replication_is_due: bool,
     /// Whether the cluster should have several nodes and faults, which a pass needs.
-    pub(super) is_urgent: bool,
+    pub(super) strikes_several: bool,
 }
 
 /// The symptoms that may be of a known bug.
@@ -348,7 +348,7 @@ impl Swarm {
             turn.iter_mut().for_each(|it| it.is_first &= number == 0);
             // The target may refuse every setup with several nodes.
             let now = Situation {
-                is_urgent: now.is_urgent && number < PATIENCE / 2,
+                strikes_several: now.strikes_several && number < PATIENCE / 2,
                 replication_is_due: false,
                 ..*now
             };
@@ -414,7 +414,7 @@ impl Swarm {
         let manner = match turn {
             Some(_) => Manner::Crashes,
             None if now.replication_is_due => Manner::Replication,
-            None => self.manner(deck, setup, &stress, now.is_urgent),
+            None => self.manner(deck, setup, &stress, now.strikes_several),
         };
         self.tiny(deck, manner, &mut layers)?;
         self.workload(deck, (setup, version), (&abilities, manner), &mut layers)?;
@@ -591,7 +591,7 @@ impl Swarm {
                 .any(|it| it.0 == Kind::Partition)
         };
         all.retain(|(_, number, nodes)| !now.replication_is_due || *nodes >= 3 && is_cut(*number));
-        if now.is_urgent && all.iter().any(|(.., nodes)| *nodes > 1) {
+        if now.strikes_several && all.iter().any(|(.., nodes)| *nodes > 1) {
             all.retain(|(.., nodes)| *nodes > 1);
         }
         // A single server starts on a state in a fraction of the time that a cluster needs.
@@ -683,7 +683,7 @@ impl Swarm {
         deck: &mut Deck,
         setup: &Setup,
         stress: &Stress<'_>,
-        is_urgent: bool,
+        strikes_several: bool,
     ) -> Manner {
         let scheduled = !self.is_free("schedule");
         let free = self.is_free("faults") && !scheduled;
@@ -715,7 +715,7 @@ impl Swarm {
             ),
             (Manner::Blind, blind, faulty),
             (Manner::Routine, routine, free && stress.has_routine()),
-            (Manner::Contention, contention, calm && !is_urgent),
+            (Manner::Contention, contention, calm && !strikes_several),
         ];
         let all = Vec::from_iter(all.into_iter().filter(|(.., possible)| *possible));
         let named = all
@@ -815,7 +815,7 @@ mod tests {
             crashes_are_due: true,
             replication_is_due: false,
             left: Duration::MAX,
-            is_urgent: false,
+            strikes_several: false,
         }
     }
 
@@ -867,7 +867,7 @@ mod tests {
     fn a_hunt_that_lacks_evidence_draws_several_nodes_with_faults() {
         let (swarm, none) = (swarm("etcd", &[]), BTreeSet::new());
         let (mut deck, mut now) = (Deck::new(Seed(7), Drawn::new()), situation(&none, false));
-        (now.crashes_are_due, now.is_urgent) = (false, true);
+        (now.crashes_are_due, now.strikes_several) = (false, true);
         for _ in 0..10 {
             let plan = swarm.draw(&mut deck, &now).unwrap();
             assert!(

@@ -34,7 +34,7 @@ impl Swarm {
     }
 
     /// Returns whether they allow episodes.
-    pub(super) fn can_replicate(&self) -> bool {
+    pub(in crate::hunt) fn can_replicate(&self) -> bool {
         self.can_tell()
             && self.survey.nodes.len() >= 3
             && self.survey.faults.contains(&Kind::Partition)
