@@ -55,6 +55,9 @@ pub(crate) struct Diagnosis {
     /// What the first run had, and the bug has come without.
     pub(crate) needless: Vec<String>,
     pub(crate) experiments: Vec<Experiment>,
+    /// The options and settings, as `NAME=VALUE`, with whose defaults the bug has not come.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) settings: Vec<String>,
 }
 
 /// The tries with one change.
@@ -271,11 +274,14 @@ impl Sighting {
     /// Returns the harm and the cause in one sentence.
     pub(crate) fn sentence(&self) -> String {
         let detail = self.detail.as_ref().map(|it| format!(" ({it})"));
+        let settings = &self.diagnosis.settings;
+        let with = (!settings.is_empty()).then(|| format!(", with {}", list(settings)));
         format!(
-            "{}{} {}.",
+            "{}{} {}{}.",
             self.harm.words(),
             detail.unwrap_or_default(),
-            self.cause().words()
+            self.cause().words(),
+            with.unwrap_or_default()
         )
     }
 }

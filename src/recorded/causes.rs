@@ -221,6 +221,8 @@ impl<'a> Scene<'a> {
             .diagnosis
             .clone()
             .filter(is_about_it)
+            // What is only suspected of a later finding cannot explain one from before the first fault.
+            .filter(|it| it.cause.tested || !all.is_empty() || it.cause.needs.is_empty())
             .unwrap_or_else(|| Diagnosis {
                 cause: Cause {
                     needs: distinct(near),

@@ -366,7 +366,20 @@ impl<'a> Search<'a> {
         if changed.is_empty() || only(&[])? {
             return Ok(());
         }
-        smallest(changed.clone(), only).1.map_or(Ok(()), Err)
+        let (needed, stop) = smallest(changed.clone(), only);
+        stop.map_or(Ok(()), Err)?;
+        let with_value = |keys: &Vec<&str>| match keys[..] {
+            [_, _, name] => Some(format!("{name}={}", chosen.settings.get(name)?)),
+            [_, name] => Some(format!(
+                "{name}={}",
+                serde_yaml::to_string(target.options.get(name)?)
+                    .ok()?
+                    .trim()
+            )),
+            _ => None,
+        };
+        self.diagnosis.settings = needed.iter().filter_map(with_value).collect();
+        Ok(())
     }
 
     /// Tries fewer keys or accounts, and fewer clients. Keeps each reduction if the run shows the violation as often as before.

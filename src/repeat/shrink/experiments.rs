@@ -153,6 +153,7 @@ impl Search<'_> {
                 diagnosis
                     .experiments
                     .clone_from(&self.diagnosis.experiments);
+                diagnosis.settings.clone_from(&self.diagnosis.settings);
             }
             _ => {}
         }
