@@ -215,6 +215,34 @@ mod releases {
         ended.code(1).says("register-consul-stale");
         root::assert_nothing_left(shell.path());
     }
+
+    fn library(name: &str) -> String {
+        format!("{}/examples/adapters/{name}/{name}.yaml", env!("CARGO_MANIFEST_DIR"))
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, curl, pip3, a JDK, Maven and a network"]
+    fn the_stores_on_raft_libraries_report_their_outcomes_rightly() {
+        let _alone = root::alone(&["curl", "pip3", "javac", "mvn"]);
+        let shell = Shell::new();
+        for name in ["pysyncobj", "jraft"] {
+            let (ended, checks) = tested(&shell, &library(name), &["--lab", "3"]);
+            assert_eq!(ended.code, Some(0), "{name}: {checks:#?}");
+        }
+        root::assert_nothing_left(shell.path());
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, curl, pip3 and a network"]
+    fn a_hunt_of_replication_finds_a_bug_of_pysyncobj_without_crash_states() {
+        let _alone = root::alone(&["curl", "pip3"]);
+        let (shell, adapter) = (Shell::new(), library("pysyncobj"));
+        let flags = "--lab 3 --replication --budget 10m --until-fail --tries 0";
+        let ended = shell.schism(&Vec::from_iter(["hunt", &adapter].into_iter().chain(flags.split(' '))));
+        let ended = ended.code(1).says("in episodes");
+        assert!(!ended.err.contains("at every file operation"), "{}", ended.err);
+        root::assert_nothing_left(shell.path());
+    }
 }
 
 mod nightly {
