@@ -274,13 +274,19 @@ impl Sighting {
     /// Returns the harm and the cause in one sentence.
     pub(crate) fn sentence(&self) -> String {
         let detail = self.detail.as_ref().map(|it| format!(" ({it})"));
-        let settings = &self.diagnosis.settings;
+        let (cause, settings) = (self.cause(), &self.diagnosis.settings);
+        // `narrow` gives up each condition that one run lacks, which can leave none.
+        let words = match cause.needs.is_empty() && !cause.tested && !self.had.is_empty() {
+            true => "after faults that differ from run to run (not yet shown to be the cause)"
+                .to_owned(),
+            false => cause.words(),
+        };
         let with = (!settings.is_empty()).then(|| format!(", with {}", list(settings)));
         format!(
             "{}{} {}{}.",
             self.harm.words(),
             detail.unwrap_or_default(),
-            self.cause().words(),
+            words,
             with.unwrap_or_default()
         )
     }

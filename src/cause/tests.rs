@@ -113,6 +113,38 @@ fn a_sentence_has_the_harm_and_claims_only_a_tested_cause() {
 }
 
 #[test]
+fn a_bug_without_faults_is_named_by_its_settings() {
+    let mut seen = Sighting {
+        harm: Harm::Isolation,
+        ..Sighting::default()
+    };
+    seen.diagnosis.settings = vec!["locking=share".into(), "plan=index".into()];
+    assert_eq!(
+        seen.sentence(),
+        "Calls are not isolated without any fault, with locking=share and plan=index."
+    );
+}
+
+#[test]
+fn runs_that_share_no_fault_are_not_said_to_have_had_none() {
+    let mut seen = Sighting {
+        had: vec![Need::new(Kind::Partition, "")],
+        ..Sighting::default()
+    };
+    seen.diagnosis.cause = Cause {
+        says: "no-recovery".into(),
+        ..cause(&[KILL], "no-progress", false)
+    };
+    seen.diagnosis.cause.narrow(&seen.had);
+    assert!(
+        seen.sentence()
+            .contains("after faults that differ from run to run"),
+        "{}",
+        seen.sentence()
+    );
+}
+
+#[test]
 fn the_codes_of_harms_are_in_the_catalogue() {
     let rows = checkers::catalogue::rows();
     for code in harm::CODES.iter().flat_map(|it| it.1) {

@@ -10,7 +10,7 @@ use crate::{
     args::ShrinkArgs,
     output::terminal::Terminal,
     process::signals::Signals,
-    publish::{baseline, index, pages::PAGE, rate::Rate, rejudge},
+    publish::{baseline, bug, index, pages::PAGE, rate::Rate, rejudge},
     repeat::{
         replay::{Replay, lines_text},
         shrink::{Best, Search, Stop, size, sizes},
@@ -59,7 +59,12 @@ pub(crate) fn shrink(args: &ShrinkArgs, terminal: &Terminal) -> Result<Exit, Fai
         .as_ref()
         .map(|it| (it.shown.dir.clone(), it.shown.findings.clone()))
     {
-        let (_, seen) = search.conclude(&whole, (&dir, &numbers), None)?;
+        let (found, seen) = search.conclude(&whole, (&dir, &numbers), None)?;
+        let learned = bug::Learned {
+            rate: search.best.as_ref().map(|it| it.rate),
+            ..Default::default()
+        };
+        bug::rewrite(&dir, Some(found.number), learned, terminal)?;
         let lines = seen
             .diagnosis
             .lines()

@@ -24,7 +24,7 @@ pub(super) fn guilty_episode(story: &[Step], told: usize) -> Option<Vec<Step>> {
         .get(..told)?
         .iter()
         .rposition(begins)
-        .filter(|at| *at > 0)?;
+        .filter(|at| *at > 0 || episodes(story).1.len() > TIMES)?;
     let mut guilty = story[start..]
         .chunk_by(|_, next| !begins(next))
         .next()?
@@ -88,5 +88,9 @@ mod tests {
         assert_eq!(shorter_episodes(&guilty, &mut still).0, short(TIMES));
         assert_eq!(shorter_episodes(&whole, &mut still).0, short(1));
         assert_eq!(guilty_episode(&whole, 2), None);
+        assert_eq!(
+            guilty_episode(&short(9), 2),
+            Some(story(&first.repeat(1 + TIMES)))
+        );
     }
 }

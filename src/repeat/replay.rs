@@ -59,7 +59,7 @@ pub(crate) struct Replay {
     pub(crate) wanted: Wanted,
     /// The time span of the original violation.
     pub(crate) seen: Option<(Nanos, Nanos)>,
-    /// The number of steps of its story that had begun by then.
+    /// The number of steps of its story that had begun at its first sign.
     pub(crate) told: usize,
     /// The default path of the file to which the shrunk configuration is written.
     pub(crate) home: PathBuf,
@@ -206,6 +206,22 @@ impl Replay {
             .find(is_meant)
             .map(|it| it.seen.clone())
             .unwrap_or_default();
+        // A loss is certain only at the last reads, so the earliest anomaly that goes with it tells its episode.
+        let kin = Vec::from_iter(
+            all.iter()
+                .find(is_meant)
+                .iter()
+                .flat_map(|it| &it.marks)
+                .map(|it| it.0),
+        );
+        let kin = report
+            .findings
+            .iter()
+            .filter(|view| kin.contains(&view.number));
+        let earliest = kin
+            .chain(counted.first().copied())
+            .map(|view| view.finding.until)
+            .min();
         let marks = all.into_iter().flat_map(|symptom| symptom.marks);
         let marks = marks.filter(|(number, _)| finding.is_none_or(|it| it == *number));
         let marks = marks.map(|(_, mut mark)| {
@@ -240,7 +256,7 @@ impl Replay {
             wanted,
             seen: counted.first().map(|v| (v.finding.from, v.finding.until)),
             told: subject::record::lines::<Told>(&dir.path().join(Told::FILE))?
-                .partition_point(|it| counted.first().is_some_and(|v| it.at <= v.finding.until)),
+                .partition_point(|it| Some(it.at) <= earliest),
             home: dir.path().join("shrunk.yaml"),
             fast: false,
         })
