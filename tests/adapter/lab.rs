@@ -217,7 +217,10 @@ mod releases {
     }
 
     fn library(name: &str) -> String {
-        format!("{}/examples/adapters/{name}/{name}.yaml", env!("CARGO_MANIFEST_DIR"))
+        format!(
+            "{}/examples/adapters/{name}/{name}.yaml",
+            env!("CARGO_MANIFEST_DIR")
+        )
     }
 
     #[test]
@@ -238,9 +241,15 @@ mod releases {
         let _alone = root::alone(&["curl", "pip3"]);
         let (shell, adapter) = (Shell::new(), library("pysyncobj"));
         let flags = "--lab 3 --replication --budget 10m --until-fail --tries 0";
-        let ended = shell.schism(&Vec::from_iter(["hunt", &adapter].into_iter().chain(flags.split(' '))));
+        let ended = shell.schism(&Vec::from_iter(
+            ["hunt", &adapter].into_iter().chain(flags.split(' ')),
+        ));
         let ended = ended.code(1).says("in episodes");
-        assert!(!ended.err.contains("at every file operation"), "{}", ended.err);
+        assert!(
+            !ended.err.contains("at every file operation"),
+            "{}",
+            ended.err
+        );
         root::assert_nothing_left(shell.path());
     }
 }

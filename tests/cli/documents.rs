@@ -97,7 +97,12 @@ fn each_real_bug_has_a_command_that_schism_accepts() {
         let config = fs::read_to_string(&file).expect("a configuration");
         let config: Value = serde_yaml::from_str(&config).expect("YAML");
         let is_its = |target: &&Value| target["target"] == config["target"]["adapter"];
-        if targets.iter().find(is_its).expect("a target")["built"] == true {
+        // The file of an adapter is not among the targets.
+        if targets
+            .iter()
+            .find(is_its)
+            .is_none_or(|it| it["built"] == true)
+        {
             let run = ["run", file.to_str().expect("a path"), "--dry-run"];
             let run = Vec::from_iter(run.into_iter().chain(words));
             shell.schism(&run).code(0);
