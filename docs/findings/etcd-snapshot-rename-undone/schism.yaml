@@ -6,3 +6,5 @@ schedule:
   script:
     - { at: 2s, inject: kill@n3, for: 5s }
     - { at: 6s, on: { log: closed old backend }, inject: { lose-unsynced: { survive: no-names } }, for: 1s }
+# schism repro looks for stale-read
+# schism repro looks for lost-element

@@ -7,3 +7,4 @@ schedule:
   script:
     - { at: 5s, inject: { disk: { how: eio-read } }, for: 3s }
     - { at: 12s, inject: kill, for: 300ms }
+# schism repro looks for lost-element

@@ -7,3 +7,4 @@ faults:
   disk: { how: eio-read, every: 4s, for: 2s }
   kill: { every: 5s, for: 300ms }
   maintenance: { every: 2s, for: 200ms }
+# schism repro looks for G1a

@@ -6,3 +6,4 @@ schedule:
   script:
     - { at: 3s, inject: partition@leader, for: 10s }
     - { at: 5s, inject: kill@leader, for: 10s }
+# schism repro looks for duplicate-id

@@ -6,3 +6,5 @@ workloads: { log: { keys: 2 } }
 schedule:
   script:
     - { at: 2s726ms, inject: { maintenance: { chore: [replace-replicas] } }, for: 2s714ms, seed: 4321674875029930877 }  # maintenance replace-replicas n1
+# schism repro looks for nonmonotonic-poll
+# schism repro looks for int-nonmonotonic-poll
