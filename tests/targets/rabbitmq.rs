@@ -47,6 +47,26 @@ fn mirrored_queues_lose_what_one_side_of_a_partition_acknowledged() {
 mod releases {
     use super::*;
 
+    /// The clients give up on subscriptions that the server makes later.
+    const UNANSWERED: &str = "
+target: { adapter: rabbitmq, version: 4.2.5 }
+cluster: { lab: 3 }
+workload: consumers
+run: { time: 40s, concurrency: 8n }
+schedule:
+  story: [episode plain n1, hold all, load, wait 5s, settle, load, wait 3s, settle]
+";
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, micromamba and a network"]
+    fn a_connection_that_a_client_gave_up_keeps_no_messages() {
+        let _alone = root::alone(&["micromamba"]);
+        let shell = Shell::new();
+        shell.write("hold.yaml", UNANSWERED);
+        shell.judged(&["run", "hold.yaml"]).code(0).says("PASS");
+        root::assert_nothing_left(shell.path());
+    }
+
     /// Every step waits long enough for the one before it.
     const TASKS: &str = "
 target: { adapter: rabbitmq, version: 4.2.5, tiny: true }

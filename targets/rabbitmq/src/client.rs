@@ -7,14 +7,14 @@ use std::{
 
 use kit::{CallError, Certainty, Key, NO_CONNECTION, Node, Session};
 use lapin::{
-    BasicProperties, Channel, Confirmation, Connection,
+    BasicProperties, Channel, Confirmation,
     options::{BasicPublishOptions, ConfirmSelectOptions, QueueDeclareOptions},
     types::{AMQPValue, FieldTable},
 };
 
 use crate::{
     Queues,
-    connection::{Access, words},
+    connection::{Access, Connection, words},
     errors::{NACK, TABLE, of_message, of_question},
 };
 

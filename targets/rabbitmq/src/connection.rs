@@ -1,9 +1,17 @@
 //! Opens connections to RabbitMQ servers and logs in. Also asks a server for its version.
 
+use std::{
+    net::Shutdown,
+    ops::Deref,
+    os::fd::AsFd as _,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+
 use kit::{ClientCertificate, ConnectError, Encryption, Login, Node, Server};
 use lapin::{
-    Connection, ConnectionProperties, Error,
-    tcp::{AMQPUriTcpExt as _, OpensslConnector},
+    ConnectionProperties, Error,
+    tcp::{AMQPUriTcpExt as _, AsyncTcpStream, OpensslConnector},
     uri::{AMQPAuthority, AMQPQueryString, AMQPScheme, AMQPUri, AMQPUserInfo},
 };
 use tokio::{
@@ -19,6 +27,35 @@ const GREETING: &[u8] = b"AMQP\x00\x00\x09\x01";
 /// The number of seconds after which a silent connection is considered lost. The server then redelivers the client's
 /// unacknowledged messages to other clients.
 const HEARTBEAT: u16 = 4;
+
+/// The time that a dropped connection has to close in the orderly way.
+const CLOSING: Duration = Duration::from_secs(1);
+
+/// A connection that is sure to end soon after it is dropped. The driver's own stays open if a client has given up on `basic.consume`
+/// before its answer. The server would then keep messages for a subscription that nobody reads, and they would look lost.
+pub(crate) struct Connection {
+    driver: lapin::Connection,
+    socket: Arc<OnceLock<std::net::TcpStream>>,
+}
+
+impl Deref for Connection {
+    type Target = lapin::Connection;
+
+    fn deref(&self) -> &Self::Target {
+        &self.driver
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        let socket = Arc::clone(&self.socket);
+        std::thread::spawn(move || {
+            std::thread::sleep(CLOSING);
+            // This fails if the connection has ended by now.
+            socket.get().map(|it| it.shutdown(Shutdown::Both))
+        });
+    }
+}
 
 /// The addresses of the servers, and the credentials for them.
 pub(crate) struct Access {
@@ -77,11 +114,17 @@ impl Access {
         };
         // With the scheme `amqps`, the driver would use its own settings for TLS.
         let tls = self.tls.clone();
-        let opened = Connection::connector(
+        let socket = Arc::new(OnceLock::new());
+        let kept = Arc::clone(&socket);
+        let opened = lapin::Connection::connector(
             to,
             lapin::runtime::default_runtime().map_err(of_connection)?,
             async move |to, runtime| {
                 let plain = to.connect_async(&runtime).await?;
+                if let AsyncTcpStream::Plain(stream) = &plain {
+                    let copy = stream.get_ref().as_fd().try_clone_to_owned()?;
+                    kept.get_or_init(|| std::net::TcpStream::from(copy));
+                }
                 match &tls {
                     Some(tls) => Ok(plain.into_openssl(tls, &to.authority.host).await?),
                     None => Ok(plain),
@@ -89,7 +132,8 @@ impl Access {
             },
             ConnectionProperties::default(),
         );
-        opened.await.map_err(of_connection)
+        let driver = opened.await.map_err(of_connection)?;
+        Ok(Connection { driver, socket })
     }
 
     /// Asks a node for its version. This needs no login.
