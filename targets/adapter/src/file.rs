@@ -818,9 +818,19 @@ launch:
             let said = read(&OPTIONS.replace(from, to)).unwrap_err();
             assert!(said.contains(told), "{said}");
         }
-        let fixed = read(&GOOD.replace("command: mydb", "command: /opt/mydb")).unwrap();
-        let said = fixed.with(&serde_yaml::from_str("binaries: /new").unwrap());
-        assert!(said.unwrap_err().contains("without a folder"));
+        let (fixed, other) = (
+            GOOD.replace("command: mydb", "command: /opt/mydb"),
+            "\nrelease: { program: bin/mydb }\n",
+        );
+        let with_build = |text: &str| {
+            read(text)
+                .unwrap()
+                .with(&serde_yaml::from_str("binaries: /new").unwrap())
+        };
+        for text in [fixed.clone(), fixed + other] {
+            assert!(with_build(&text).unwrap_err().contains("without a folder"));
+        }
+        assert!(with_build(&format!("{GOOD}{other}")).is_ok());
     }
 
     #[test]

@@ -168,9 +168,9 @@ pub(crate) fn chosen(
                     a folder with a build needs none, such as --set target.binaries=./build".to_owned());
     }
     let release = Release::new(software, chosen)?;
-    let program = software.files[0];
-    if program == launch.first_word()
-        && program.contains('/')
+    let program = launch.first_word();
+    if program.contains('/')
+        && software.files[0].contains('/')
         && (!release.is_usual() || release.upgrades().is_some())
     {
         return Err(format!(
