@@ -95,6 +95,10 @@ pub(super) fn minimal(
     let found = &found.finding;
     let shown = || again.findings.iter().map(|view| &view.finding);
     if shown().any(|finding| finding.code == found.code) {
+        let is_new = |code: &&str| report.findings.iter().all(|it| it.finding.code != *code);
+        if let Some(code) = shown().map(|it| it.code.as_str()).find(is_new) {
+            terminal.say(&format!("these calls show {}; the whole history has no {code}, so that may come from leaving out the other calls\n", found.code));
+        }
         return Ok(());
     }
     if shown().any(|finding| finding.property == found.property) {

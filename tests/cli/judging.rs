@@ -579,6 +579,30 @@ fn the_calls_of_a_finding_are_judged_alone() {
 }
 
 #[test]
+fn an_anomaly_of_the_minimal_calls_alone_is_pointed_out() {
+    let shell = Shell::new();
+    let calls = [
+        ("add", "2", "2"),
+        ("add", "1", "1"),
+        ("read", "nil", "[2]"),
+        ("read", "nil", "[1 2]"),
+    ];
+    shell.write("h.edn", &edn(&calls));
+    let check = [
+        "check",
+        "h.edn",
+        "--workload=set-full",
+        "--expect=linearizable",
+        "--finding=1",
+        "--minimal",
+    ];
+    shell
+        .schism(&check)
+        .code(1)
+        .says("these calls show stale-read; the whole history has no");
+}
+
+#[test]
 fn a_code_is_explained_and_an_unknown_one_is_hinted_at() {
     let shell = Shell::new();
     shell
