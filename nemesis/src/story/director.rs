@@ -19,7 +19,7 @@ use super::{
     Role, Step, Story, Told, Verb,
     network::{Network, between, heal},
     step::ALL,
-    tactics::{Means, Tactician},
+    tactics::{Means, Tactic, Tactician},
 };
 use crate::{
     Faults, Injector, Order, Switch,
@@ -86,7 +86,12 @@ impl<'a> Director<'a> {
                     kinds: faults.kinds(),
                     chores: super::chores(injector, faults),
                     has_switch,
-                    can_detain: has_switch && super::detention::can_detain(injector.subject().0),
+                    can_detain: has_switch
+                        && walk
+                            .tactics
+                            .iter()
+                            .any(|it| matches!(it, Tactic::All | Tactic::Retry))
+                        && super::detention::can_detain(injector.subject().0),
                 };
                 (
                     Some(Tactician::new(walk, network.names.clone(), means, seed)?),
