@@ -99,9 +99,8 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
         && !std::path::Path::new(&args.what).is_file()
         && args.class.is_none()
         && let Ok(dir) = terminal.store()?.resolve(&replay.name)
-        && let Err(failure) = bug::rewrite(&dir, rejudge::split(&args.what).1, learned, terminal)
     {
-        terminal.say(&format!("{} does not have the rate: {failure}\n", bug::BUG));
+        bug::update(&dir, rejudge::split(&args.what).1, learned, terminal);
     }
     if args.json {
         let (low, high) = rate.interval();

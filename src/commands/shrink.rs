@@ -60,11 +60,13 @@ pub(crate) fn shrink(args: &ShrinkArgs, terminal: &Terminal) -> Result<Exit, Fai
         .map(|it| (it.shown.dir.clone(), it.shown.findings.clone()))
     {
         let (found, seen) = search.conclude(&whole, (&dir, &numbers), None)?;
+        let best = search.best.as_ref();
         let learned = bug::Learned {
-            rate: search.best.as_ref().map(|it| it.rate),
+            rate: best.map(|it| it.rate),
+            recipe: best.and_then(|it| it.replay.recipe(&bug::recipe_file(&dir)).ok()),
             ..Default::default()
         };
-        bug::rewrite(&dir, Some(found.number), learned, terminal)?;
+        bug::update(&dir, Some(found.number), learned, terminal);
         let lines = seen
             .diagnosis
             .lines()

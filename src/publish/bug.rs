@@ -97,6 +97,13 @@ pub(crate) fn rewrite(
     Ok(dir.path().join(BUG))
 }
 
+/// Does what [`rewrite`] does, but only warns of an error, so that the result of the tries is not lost.
+pub(crate) fn update(dir: &RunDir, finding: Option<usize>, learned: Learned, terminal: &Terminal) {
+    if let Err(failure) = rewrite(dir, finding, learned, terminal) {
+        terminal.say(&format!("{BUG} does not have the rate: {failure}\n"));
+    }
+}
+
 /// Returns the bug report, or `None` if the run has no finding.
 pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
     let mut facts = Facts::default();
@@ -274,12 +281,19 @@ fn describe(config: &Config, facts: &mut Facts) {
         let Some(value) = options.get(&name).filter(|set| **set != usual && !is_told) else {
             continue;
         };
-        let value = match value {
-            Value::String(text) => text.clone(),
-            other => serde_json::to_string(other).unwrap_or_default(),
-        };
         facts
             .options
-            .push((format!("{name}={value}"), about.to_owned()));
+            .push((assignment(&name, value), about.to_owned()));
+    }
+}
+
+/// Returns an option as `NAME=VALUE`, on one line.
+pub(crate) fn assignment(name: &str, value: &Value) -> String {
+    match value {
+        Value::String(text) => format!("{name}={text}"),
+        other => format!(
+            "{name}={}",
+            serde_json::to_string(other).unwrap_or_default()
+        ),
     }
 }

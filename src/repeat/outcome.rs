@@ -82,6 +82,8 @@ pub(crate) struct Symptom {
     pub(crate) seen: Sighting,
     /// The time of the first fault amid its calls, if there are few.
     pub(crate) first_suspect: Option<Nanos>,
+    /// The time by which the earliest of the findings was certain. A loss is so only at the last reads, long after its episode.
+    pub(crate) first_sign: Nanos,
     /// The bug to which experiments have shown it to belong.
     pub(crate) bug: Option<(Fingerprint, Cause)>,
     /// The bug without whose conditions it has come again.
@@ -257,6 +259,7 @@ pub(super) fn symptoms(
         let symptom = Symptom {
             seen,
             first_suspect: scene.first_suspect(&found),
+            first_sign: found.until,
             bug: None,
             unlike: None,
             is_cured: matches!(basis, Some(Entry::Standstill(_)))
@@ -278,6 +281,7 @@ pub(super) fn symptoms(
         };
         match all.iter_mut().find(same) {
             Some(other) => {
+                other.first_sign = other.first_sign.min(symptom.first_sign);
                 other.codes.extend(symptom.codes);
                 other.marks.extend(symptom.marks);
                 if other.ids().all(|id| *id != symptom.id) {

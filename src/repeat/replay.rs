@@ -201,27 +201,9 @@ impl Replay {
                     .iter()
                     .any(|mark| finding.is_none_or(|number| number == mark.0))
         };
-        let seen = all
-            .iter()
-            .find(is_meant)
-            .map(|it| it.seen.clone())
-            .unwrap_or_default();
-        // A loss is certain only at the last reads, so the earliest anomaly that goes with it tells its episode.
-        let kin = Vec::from_iter(
-            all.iter()
-                .find(is_meant)
-                .iter()
-                .flat_map(|it| &it.marks)
-                .map(|it| it.0),
-        );
-        let kin = report
-            .findings
-            .iter()
-            .filter(|view| kin.contains(&view.number));
-        let earliest = kin
-            .chain(counted.first().copied())
-            .map(|view| view.finding.until)
-            .min();
+        let meant = all.iter().find(is_meant);
+        let seen = meant.map(|it| it.seen.clone()).unwrap_or_default();
+        let earliest = meant.map_or(counted[0].finding.until, |it| it.first_sign);
         let marks = all.into_iter().flat_map(|symptom| symptom.marks);
         let marks = marks.filter(|(number, _)| finding.is_none_or(|it| it == *number));
         let marks = marks.map(|(_, mut mark)| {
@@ -256,7 +238,7 @@ impl Replay {
             wanted,
             seen: counted.first().map(|v| (v.finding.from, v.finding.until)),
             told: subject::record::lines::<Told>(&dir.path().join(Told::FILE))?
-                .partition_point(|it| Some(it.at) <= earliest),
+                .partition_point(|it| it.at <= earliest),
             home: dir.path().join("shrunk.yaml"),
             fast: false,
         })

@@ -29,7 +29,7 @@ use crate::{
     cause::{Diagnosis, Need},
     config::{CRASHES, Config},
     output::terminal::Terminal,
-    publish::{index, rate::Rate},
+    publish::{bug::assignment, index, rate::Rate},
     registry,
 };
 
@@ -370,12 +370,7 @@ impl<'a> Search<'a> {
         stop.map_or(Ok(()), Err)?;
         let with_value = |keys: &Vec<&str>| match keys[..] {
             [_, _, name] => Some(format!("{name}={}", chosen.settings.get(name)?)),
-            [_, name] => Some(format!(
-                "{name}={}",
-                serde_yaml::to_string(target.options.get(name)?)
-                    .ok()?
-                    .trim()
-            )),
+            [_, name] => Some(assignment(name, target.options.get(name)?)),
             _ => None,
         };
         self.diagnosis.settings = needed.iter().filter_map(with_value).collect();

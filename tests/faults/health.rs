@@ -289,6 +289,13 @@ mod nightly {
         run(&shell, "refuses", &script, &[]).code(1);
         let shrunk = shell.schism(&["shrink", "latest/1", "--tries", "1"]);
         shrunk.says("smallest: 1 fault").says("--class no-restart");
+        let page = std::fs::read_to_string(shell.path().join("runs/latest-fail/bug.md"))
+            .expect("the page of the smallest run");
+        assert!(page.contains("it came again in"), "{page}");
+        assert!(
+            page.contains("# schism repro looks for no-restart"),
+            "{page}"
+        );
         root::assert_nothing_left(shell.path());
     }
 

@@ -70,6 +70,7 @@ fn failure(code: &str, caveat: Option<&str>) -> Outcome {
         after: Vec::new(),
         seen: Default::default(),
         first_suspect: None,
+        first_sign: history::Nanos(0),
         bug: None,
         unlike: None,
         is_cured: false,
