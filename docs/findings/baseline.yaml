@@ -236,6 +236,11 @@ findings:
   title: a server does not start after a crash and a power failure, because its log has a gap
   issue: no report found; see docs/findings/zookeeper-gap-in-log
   since: 2026-12-27
+- fingerprint: 5386cc6903b2
+  case: zookeeper
+  title: a server does not start after a kill while it catches up with a new leader
+  issue: ZOOKEEPER-2354; see docs/findings/zookeeper-epoch-behind-data
+  since: 2027-01-01
 - fingerprint: 99518983913a
   case: zookeeper
   title: a server does not start after a crash and a power failure, because its log has a gap
@@ -278,6 +283,15 @@ causes:
       how: reset
     says: 'no-recovery: the stream schism_queue has no leader'
     shows: no-progress
+    tested: false
+  5386cc6903b2:
+    needs:
+    - fault: pause
+    - fault: kill
+      at:
+      - rename version-#/snapshot.#.tmp
+    says: 'crashed: Caused by java.io.IOException The current epoch is older than the last zxid in org.apache.zookeeper.server.quorum.QuorumPeer.loadDataBase'
+    shows: crash
     tested: false
   9559a79b3a3f:
     needs:

@@ -7,3 +7,4 @@ schedule:
     - { at: 2s, on: { file: "schism/#sql-alter-#.frm", op: rename, within: 10s }, inject: { kill: { at: [all] } }, for: 1s }
     - { at: 3s, inject: { maintenance: { chore: [alter-index] } }, for: 1s }
     - { at: 30s, inject: { kill: { at: [n3] } }, for: 5s }
+# schism repro looks for no-recovery: the node is Synced but says that its cluster has no members

@@ -7,3 +7,4 @@ schedule:
   script:
     # The queue is declared just before the first call. The kill comes after some messages were confirmed, and before the queue's name is saved.
     - { at: 300ms, inject: kill, for: 500ms }
+# schism repro looks for no-recovery: takes no writes after the faults

@@ -4,3 +4,6 @@ workload: list-append
 faults: [kill]
 schedule: crashes
 run: { time: 40s, rate: 200/s, synced_start: true }
+# schism repro looks for G1b
+# schism repro looks for G-single
+# schism repro looks for fractured-read
