@@ -7,3 +7,4 @@ run: { time: 40s, rate: 200/s, synced_start: true }
 # schism repro looks for G1b
 # schism repro looks for G-single
 # schism repro looks for fractured-read
+# schism repro looks for lost-write
