@@ -1,4 +1,4 @@
-# Publishes a release for a tag such as v0.2.1: the static program with all targets, as an archive, a Debian package and an image, with
+# Publishes a release for a tag such as v0.3.0: the static program with all targets, as an archive, a Debian package and an image, with
 # their checksums. When it is started by hand, it builds and tests the packages, and publishes nothing.
 name: release
 on:
