@@ -371,15 +371,11 @@ impl<'a> Drive<'a> {
                 && !room.yields
                 && !strikes_several,
             strikes_several,
+            needs_several: self.terms.args.replication,
             left: longest,
             replication_is_due: halves.replication_is_due(),
         };
         let plan = self.swarm.draw(&mut tally.deck, &now)?;
-        if self.terms.args.replication && plan.nodes == 1 {
-            return Err(Failure::usage(
-                "--replication needs several nodes, but with these options the target has only setups for a single server",
-            ));
-        }
         halves.begin(plan.replicates());
         if plan.crashes.is_some() {
             tally.crashing.has_begun = true;

@@ -85,6 +85,8 @@ pub(super) struct Situation<'a> {
     pub(super) replication_is_due: bool,
     /// Whether the cluster should have several nodes and faults, which a pass needs.
     pub(super) strikes_several: bool,
+    /// Whether a single server will not do, even if the target refuses all else.
+    pub(super) needs_several: bool,
 }
 
 /// The symptoms that may be of a known bug.
@@ -348,7 +350,7 @@ impl Swarm {
             turn.iter_mut().for_each(|it| it.is_first &= number == 0);
             // The target may refuse every setup with several nodes.
             let now = Situation {
-                strikes_several: now.strikes_several && number < PATIENCE / 2,
+                strikes_several: now.needs_several || now.strikes_several && number < PATIENCE / 2,
                 replication_is_due: false,
                 ..*now
             };
@@ -593,6 +595,10 @@ impl Swarm {
         all.retain(|(_, number, nodes)| !now.replication_is_due || *nodes >= 3 && is_cut(*number));
         if now.strikes_several && all.iter().any(|(.., nodes)| *nodes > 1) {
             all.retain(|(.., nodes)| *nodes > 1);
+        } else if now.needs_several {
+            return Err(Failure::usage(
+                "--replication needs several nodes, but with these options the target has only setups for a single server",
+            ));
         }
         // A single server starts on a state in a fraction of the time that a cluster needs.
         let fewest = all.iter().map(|(.., nodes)| *nodes).min();
@@ -816,6 +822,7 @@ mod tests {
             replication_is_due: false,
             left: Duration::MAX,
             strikes_several: false,
+            needs_several: false,
         }
     }
 
@@ -876,6 +883,20 @@ mod tests {
                 plan.what
             );
         }
+    }
+
+    #[cfg(feature = "etcd")]
+    #[test]
+    fn a_hunt_of_replication_takes_no_single_server() {
+        let (mut swarm, none) = (swarm("etcd", &[]), BTreeSet::new());
+        let (mut deck, mut now) = (Deck::new(Seed(7), Drawn::new()), situation(&none, false));
+        (now.crashes_are_due, now.strikes_several, now.needs_several) = (false, true, true);
+        assert_eq!(swarm.draw(&mut deck, &now).unwrap().nodes, 3);
+        swarm.setups.iter_mut().for_each(|it| it.nodes = vec![1]);
+        let refusal = swarm.draw(&mut deck, &now).err().unwrap();
+        assert!(refusal.message.contains("needs several nodes"), "{refusal}");
+        now.needs_several = false;
+        assert_eq!(swarm.draw(&mut deck, &now).unwrap().nodes, 1);
     }
 
     #[cfg(feature = "etcd")]
