@@ -15,6 +15,8 @@ use crate::{
 
 /// The beginning of the comment with which a configuration file names a bug.
 const COMMENT: &str = "# schism repro looks for ";
+/// What it names for a bug that shows in the data. Which anomaly comes of such a bug depends on the calls around it.
+const WRONG_DATA: &str = "wrong data";
 
 /// The violations to look for.
 #[derive(Debug, Clone, Default)]
@@ -23,6 +25,8 @@ pub(crate) struct Wanted {
     pub(crate) classes: Vec<String>,
     /// Their marks. If this is empty, the codes alone decide.
     marks: BTreeSet<Mark>,
+    /// The comments of their file, each without its beginning.
+    lines: Vec<String>,
     /// Whether the user has named the code, so that no other one stands for it.
     is_named: bool,
     /// What counts in place of the marks, or besides them.
@@ -69,27 +73,42 @@ impl Wanted {
         Self {
             classes: Vec::from_iter(BTreeSet::from_iter(codes)),
             marks,
-            is_named: false,
-            beyond: Beyond::Nothing,
+            ..Self::default()
         }
     }
 
     /// Looks for what the comments of a configuration file name.
     pub(super) fn in_file(text: &str) -> Self {
         let named = text.lines().filter_map(|line| line.strip_prefix(COMMENT));
-        let marks = BTreeSet::from_iter(named.map(|named| {
-            let (code, signature) = named.split_once(':').unwrap_or((named, ""));
+        let lines = Vec::from_iter(named.map(|it| it.trim().to_owned()));
+        let marks = BTreeSet::from_iter(lines.iter().filter(|it| *it != WRONG_DATA).map(|named| {
+            let (code, signature) = named.split_once(':').unwrap_or((named.as_str(), ""));
             Mark::new(code.trim(), signature, None)
         }));
-        Self::new(marks.iter().map(|it| it.code.clone()), marks.clone())
+        Self {
+            lines,
+            ..Self::new(marks.iter().map(|it| it.code.clone()), marks.clone())
+        }
     }
 
-    /// Returns the comments for a configuration file. There are none if no finding has a signature.
+    /// Returns the comments for a configuration file.
     pub(super) fn comments(&self) -> String {
-        let marks = self.marks.iter().filter(|_| !self.signatures().is_empty());
-        let line = |it: &Mark| format!("{COMMENT}{}: {}", it.code, it.signature);
-        let lines = BTreeSet::from_iter(marks.map(line));
-        String::from_iter(lines.iter().map(|line| format!("{}\n", line.trim_end())))
+        let comment = |line: &str| format!("{COMMENT}{}\n", line.trim_end());
+        if !self.lines.is_empty() && !self.is_named {
+            return self.lines.iter().map(|it| comment(it)).collect();
+        }
+        if !self.signatures().is_empty() {
+            let lines = self
+                .marks
+                .iter()
+                .map(|it| comment(&format!("{}: {}", it.code, it.signature)));
+            return String::from_iter(BTreeSet::from_iter(lines));
+        }
+        // The file of a crash state names its cause in its schedule.
+        let is_data = !self.marks.is_empty()
+            && self.marks.iter().all(is_wrong_data)
+            && !matches!(self.beyond, Beyond::Cause(_));
+        String::from_iter(is_data.then(|| comment(WRONG_DATA)))
     }
 
     /// Looks only for findings with this code.
@@ -102,11 +121,21 @@ impl Wanted {
     /// Returns true if a finding is one of those that are wanted. A finding that merely follows from another one has no mark.
     fn counts(&self, found: &FindingEntry, mark: Option<&Mark>) -> bool {
         let has_code = self.classes.is_empty() || self.classes.contains(&found.code);
-        let is_shown = |by: &Mark| self.marks.iter().any(|it| it.is_shown_by(by));
+        // A comment with only a code allows any signature.
+        let is_shown = |by: &Mark| {
+            self.lines.contains(&by.code) || self.marks.iter().any(|it| it.is_shown_by(by))
+        };
         match self.marks.is_empty() {
+            _ if self.takes_wrong_data() => {
+                mark.is_some_and(|it| is_wrong_data(it) || is_shown(it))
+            }
             true => has_code,
             false => mark.is_some_and(is_shown) && (has_code || !self.is_named),
         }
+    }
+
+    fn takes_wrong_data(&self) -> bool {
+        !self.is_named && self.lines.iter().any(|it| it == WRONG_DATA)
     }
 
     /// Returns the signatures that are wanted.
@@ -123,9 +152,13 @@ impl Wanted {
                 reports::escape::PROSE,
             );
         }
-        match self.classes.is_empty() {
+        let mut names = self.classes.clone();
+        if self.takes_wrong_data() {
+            names.push(WRONG_DATA.to_owned());
+        }
+        match names.is_empty() {
             true => "any violation".to_owned(),
-            false => inert(&self.classes.join(" or "), reports::escape::PROSE),
+            false => inert(&names.join(" or "), reports::escape::PROSE),
         }
     }
 
@@ -135,6 +168,10 @@ impl Wanted {
         let each = signatures.map(|it| format!(" (“{}”)", inert(it, VALUE)));
         self.codes_text() + &String::from_iter(each)
     }
+}
+
+fn is_wrong_data(mark: &Mark) -> bool {
+    mark.says().is_empty() && mark.documented != Some(true)
 }
 
 #[cfg(test)]
@@ -172,6 +209,36 @@ mod tests {
             assert!(!counts(&wanted, CRASHED, "panic: bad lock", false));
             assert!(!counts(&wanted, NO_RESTART, "panic: bad index", false));
         }
+    }
+
+    #[test]
+    fn the_file_of_an_anomaly_takes_other_anomalies_but_no_crash_and_nothing_documented() {
+        let text = wanted("lost-write", "", Some(false)).comments();
+        let mut of_file = Wanted::in_file(&text);
+        assert_eq!(
+            (of_file.text(), of_file.comments()),
+            (WRONG_DATA.into(), text)
+        );
+        assert!(counts(&of_file, "G1b", "", false));
+        assert!(!counts(&of_file, "stale-read", "", true));
+        assert!(!counts(&of_file, CRASHED, "", false));
+        of_file.only("lost-write");
+        assert!(counts(&of_file, "lost-write", "", false) && !counts(&of_file, "G1b", "", false));
+        assert_eq!(wanted("stale-read", "", Some(true)).comments(), "");
+    }
+
+    #[test]
+    fn a_comment_with_only_a_code_allows_any_last_words() {
+        let takes = |named, code| {
+            counts(
+                &Wanted::in_file(&format!("{COMMENT}{named}\r\n")),
+                code,
+                "bad page",
+                false,
+            )
+        };
+        assert!(takes("no-restart", NO_RESTART));
+        assert!(!takes("no-restart:", NO_RESTART) && !takes("no-restart", "no-recovery"));
     }
 
     #[test]
