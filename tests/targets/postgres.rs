@@ -512,3 +512,29 @@ mod nightly {
         root::assert_nothing_left(shell.path());
     }
 }
+
+mod patroni {
+    use super::*;
+
+    /// The primary loses what it has not synced since its first start. Then the members of etcd exit, for they cannot write.
+    const EARLY: &str = "
+target: patroni
+cluster: { lab: 3 }
+workload: set-full
+run: { time: 45s, rate: 30/s, concurrency: 2n }
+schedule:
+  script:
+    - { at: 2s, inject: { lose-unsynced: { at: leader, survive: none } }, for: 1s }
+    - { at: 25s, inject: { disk: { at: all, how: eio-write } }, for: 8s }
+";
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, PostgreSQL, etcd and Patroni"]
+    fn a_cluster_comes_back_after_an_early_power_loss_and_errors_of_all_disks() {
+        needs(&["patroni", "etcd"]);
+        let _alone = lab();
+        let shell = Shell::new();
+        shell.write("early.yaml", EARLY);
+        shell.judged(&["run", "early.yaml"]).code(0).says("PASS");
+    }
+}

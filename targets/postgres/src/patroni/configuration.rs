@@ -63,17 +63,18 @@ pub(super) fn text(
         "bootstrap": {
             "dcs": common,
             "initdb": [{ "encoding": "UTF8" }, { "locale": "C.UTF-8" }, "data-checksums"],
-            "pg_hba": [
-                "local all all trust",
-                "host all all all scram-sha-256",
-                "host replication all all scram-sha-256",
-            ],
         },
         "postgresql": {
             "listen": format!("0.0.0.0:{PORT}"),
             "connect_address": format!("{address}:{PORT}"),
             "data_dir": format!("{HOME}/data"),
             "pgpass": format!("{HOME}/pgpass"),
+            // Patroni writes these at each start. Those of the legacy `bootstrap.pg_hba` are written once, and not synced.
+            "pg_hba": [
+                "local all all trust",
+                "host all all all scram-sha-256",
+                "host replication all all scram-sha-256",
+            ],
             "parameters": { "unix_socket_directories": HOME },
             "authentication": { "superuser": login("postgres"), "replication": login("replicator") },
         },

@@ -31,22 +31,29 @@ const PEERS: u16 = 2380;
 /// [`script`] prepends definitions to each script in this file: `$user` is the user who runs the servers, and the function
 /// `binaries` sets `$bin` to the directory of PostgreSQL's programs.
 const PREPARE: &str = r#"
-binaries postgres && umask 077 && mkdir -p "$1/etcd" && cat >"$1/patroni.yaml" && chown -R "$user" "$1" || exit 1
+binaries postgres && umask 077 && mkdir -p "$1/etcd" "$1/data" && cat >"$1/patroni.yaml" && chown -R "$user" "$1" || exit 1
+# A disk for faults may be mounted there. pg_basebackup keeps the mode of such a directory, which PostgreSQL would refuse.
+chmod 700 "$1/data"
 "#;
 
 /// A script that runs Patroni and a member of etcd. $1 is the directory of the node, and the other arguments are passed to etcd.
 ///
 /// Patroni detaches the PostgreSQL server that it starts, so schism would not find the server among Patroni's children. To avoid
 /// this, Patroni runs as PID 1 of a new PID namespace: PID 1 becomes the parent of all detached processes. Patroni is designed to
-/// run as PID 1.
+/// run as PID 1. etcd exits after an error of its disk, and is then started again, as a service manager would do.
 const RUN: &str = r#"
 home=$1
 binaries postgres || exit 1
 shift
 export home bin user
+# In the new namespace, the PID in an old lock may be that of another process.
+rm -f "$home"/.s.PGSQL.*.lock
 unshare --pid --fork --kill-child --mount-proc --propagation slave sh -c '
   group=$(id -g "$user")
-  setpriv --reuid "$user" --regid "$group" --init-groups etcd "$@" >>"$home/etcd.log" 2>&1 &
+  while :; do
+    setpriv --reuid "$user" --regid "$group" --init-groups etcd "$@"
+    sleep 1
+  done >>"$home/etcd.log" 2>&1 &
   cd / && exec setpriv --reuid "$user" --regid "$group" --init-groups \
     env PATRONI_POSTGRESQL_BIN_DIR="$bin" patroni "$home/patroni.yaml"' patroni "$@" &
 all=$!
