@@ -89,6 +89,7 @@ fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Re
     let director = Director::new(
         (&stage.injector, switch),
         (story, &stage.config.faults, stage.seed),
+        stage.settle,
         &is_over,
         &writes,
     );

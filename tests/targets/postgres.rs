@@ -528,6 +528,15 @@ schedule:
     - { at: 25s, inject: { disk: { at: all, how: eio-write } }, for: 8s }
 ";
 
+    const CUT: &str = "
+target: patroni
+cluster: { lab: 3 }
+workload: set-full
+run: { concurrency: 4n }
+schedule:
+  story: [episode first n1, cut n1, measure n2+n3, calls 3 n2+n3, read n2+n3, wait 1s, settle, episode second n1, settle]
+";
+
     #[test]
     #[ignore = "needs root, sshd, nft, PostgreSQL, etcd and Patroni"]
     fn a_cluster_comes_back_after_an_early_power_loss_and_errors_of_all_disks() {
@@ -536,5 +545,18 @@ schedule:
         let shell = Shell::new();
         shell.write("early.yaml", EARLY);
         shell.judged(&["run", "early.yaml"]).code(0).says("PASS");
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, PostgreSQL, etcd and Patroni"]
+    fn an_episode_waits_until_the_lock_of_a_primary_has_run_out() {
+        needs(&["patroni", "etcd"]);
+        let _alone = lab();
+        let shell = Shell::new();
+        shell.write("cut.yaml", CUT);
+        shell
+            .judged(&["run", "cut.yaml"])
+            .code(0)
+            .says("1 change of leader");
     }
 }

@@ -33,7 +33,7 @@ pub(super) const BEAT: Duration = Duration::from_micros(500);
 /// The failover time until one is measured, and the shortest that is believed.
 const FAILOVER: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(100));
 
-/// The number of failover times for which progress is awaited that nobody has promised, and the time until one is measured.
+/// The number of failover times for which progress is awaited that nobody has promised, and the least time until one is measured.
 const HOPE: u32 = 6;
 const FIRST_HOPE: Duration = Duration::from_secs(12);
 
@@ -66,6 +66,8 @@ pub struct Director<'a> {
     works: Vec<JoinHandle<Result<(), String>>>,
     started: Option<Instant>,
     failovers: Vec<Duration>,
+    /// The time that the system may take to recover.
+    recovery: Duration,
     rng: Pcg64,
 }
 
@@ -74,6 +76,7 @@ impl<'a> Director<'a> {
     pub fn new(
         (injector, switch): (&'a Arc<Injector>, Option<Switch>),
         (story, faults, seed): (&Story, &'a Faults, u64),
+        recovery: Duration,
         is_over: &'a (dyn Fn() -> bool + Sync),
         written: &'a dyn Fn() -> u64,
     ) -> Result<Self, String> {
@@ -131,6 +134,7 @@ impl<'a> Director<'a> {
             works,
             started,
             failovers,
+            recovery,
             rng,
         })
     }
@@ -155,8 +159,10 @@ impl<'a> Director<'a> {
 
     /// Returns the time after which a failover is no longer awaited.
     pub fn hope(&self) -> Duration {
+        // A leader with a lease is replaced only when that has run out.
+        let first = FIRST_HOPE.max(self.recovery / 2);
         (self.failover() * HOPE + self.restart_time())
-            .max(FIRST_HOPE * u32::from(self.failovers.is_empty()))
+            .max(first * u32::from(self.failovers.is_empty()))
     }
 
     /// Takes note of the time of a failover, or that there was none.
