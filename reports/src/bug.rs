@@ -56,6 +56,8 @@ pub struct Facts {
     pub recipe: Option<String>,
     /// What the server has said of each finding, by the finding's number.
     pub errors: BTreeMap<usize, Said>,
+    /// For each finding about a process that ended, the lines of its log that lead up to its last words.
+    pub last_lines: BTreeMap<usize, Vec<String>>,
     /// The command line and the configuration files of the first node's server.
     pub configuration: Option<String>,
     /// What the nodes have told of each fault, such as the commands of a chore. Each line comes with the name of its node.
@@ -133,6 +135,9 @@ pub fn page(report: &Report, facts: &Facts) -> Option<String> {
             "\n## After the restart\n\n{}\n\n{lines}",
             text(&restart.caption)
         ));
+    } else if let Some(lines) = facts.last_lines.get(&first.number) {
+        let lines = block("text", &lines.join("\n"));
+        out.push_str(&format!("\n## Before the process ended\n\n{lines}"));
     }
     out.push_str(&finding(report, first, "##"));
     for view in further {

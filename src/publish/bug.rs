@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_yaml::Value;
 use subject::{
     exit::Failure,
-    health::{Entry, HEALTH},
+    health::{Entry, HEALTH, LastWords},
     record::{FAULTS, LEDGER, fault_events, lines},
 };
 
@@ -33,6 +33,8 @@ const REPEATS: &str = "repeats.json";
 
 /// The largest number of faults that a recipe lists one by one.
 const LINES: usize = 20;
+/// The number of lines of a log that are shown before the last words of a process.
+const BEFORE: usize = 3;
 
 /// What later runs have shown about a finding.
 #[derive(Default, Serialize, Deserialize)]
@@ -127,7 +129,7 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
     let words = |kind: &Kind| (kind.word().to_owned(), fault_words::of(*kind));
     facts.faults = Kind::ALL.iter().map(words).collect();
     facts.configuration = server_settings::read(dir.path());
-    facts.errors = errors(dir, report);
+    quote(dir, report, &mut facts);
     if let Some(gist) = causes::gist(dir.path(), report) {
         (facts.finding, facts.experiments) = (Some(gist.finding), gist.experiments);
     }
@@ -225,19 +227,31 @@ fn remains_of(dir: &RunDir, config: &Config) -> Option<String> {
     })
 }
 
-/// Returns for the findings about nodes what the server itself has said: why its process ended, or else its answer to the health check.
-fn errors(dir: &RunDir, report: &Report) -> BTreeMap<usize, Said> {
+/// Fills in for the findings about nodes what the server itself has said: why its process ended, or else its answer to the health check.
+fn quote(dir: &RunDir, report: &Report, facts: &mut Facts) {
     let entries: Vec<Entry> = lines(&dir.path().join(HEALTH)).unwrap_or_default();
-    let each = report.findings.iter().filter_map(|view| {
+    for view in &report.findings {
         let found = &view.finding;
-        let said = match signature::basis(&found.code, &found.title, found.until, &entries)? {
-            Entry::Exit(it) => Said::Last(it.said.cause()?.to_owned()),
-            Entry::Recovery(it) => Said::Answer(it.unwell.as_ref()?.answer.clone()),
-            _ => return None,
+        let said = match signature::basis(&found.code, &found.title, found.until, &entries) {
+            Some(Entry::Exit(it)) => {
+                let last = last_lines(&it.said).map(|last| (view.number, last.to_vec()));
+                facts.last_lines.extend(last);
+                it.said.cause().map(|it| Said::Last(it.to_owned()))
+            }
+            Some(Entry::Recovery(it)) => {
+                it.unwell.as_ref().map(|it| Said::Answer(it.answer.clone()))
+            }
+            _ => None,
         };
-        Some((view.number, said))
-    });
-    each.collect()
+        facts.errors.extend(said.map(|it| (view.number, it)));
+    }
+}
+
+/// Returns the line with which a process gave up, and those before it, if there are any. A failed assertion often only follows its reason.
+fn last_lines(said: &LastWords) -> Option<&[String]> {
+    let cause = said.cause()?;
+    let at = said.tail.iter().rposition(|line| line == cause)?;
+    (at > 0).then(|| &said.tail[at.saturating_sub(BEFORE)..=at])
 }
 
 /// Fills in the cluster, the load and the changed settings.
@@ -295,5 +309,22 @@ pub(crate) fn assignment(name: &str, value: &Value) -> String {
             "{name}={}",
             serde_json::to_string(other).unwrap_or_default()
         ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_reason_before_a_failed_assertion_is_shown() {
+        let log = [
+            "Unable to read page 5",
+            "Assertion failure: buf0buf.cc:4123",
+            "mysqld got signal 6 ;",
+        ];
+        let said = |from: usize| LastWords::of(&[log[from..].join("\n")]);
+        assert_eq!(last_lines(&said(0)).unwrap(), &log[..2]);
+        assert_eq!(last_lines(&said(1)), None);
     }
 }
