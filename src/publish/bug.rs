@@ -1,6 +1,6 @@
 //! Collects what `bug.md` says beyond the report of a run: settings, notes on faults, and how to repeat the finding.
 
-use std::{collections::BTreeMap, path::PathBuf};
+use std::path::PathBuf;
 
 use history::{Nanos, fault::FaultStep};
 use nemesis::{Filesystem, Kind, story::Told};
