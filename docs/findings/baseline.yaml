@@ -53,13 +53,13 @@ findings:
   since: 2026-12-30
 - fingerprint: 460c0631e28e
   case: mysql
-  title: a page that a power failure has torn is beyond repair, because the doublewrite files are not synced
-  issue: no report found; see docs/findings/mysql-doublewrite-unsynced
+  title: a page that a power failure has torn is not repaired, for one of two causes
+  issue: no report found; see docs/findings/mysql-doublewrite-unsynced and docs/findings/mysql-torn-system-page
   since: 2026-12-29
 - fingerprint: ea80c9999345
   case: mysql
-  title: a page that a power failure has torn is beyond repair, because the doublewrite files are not synced
-  issue: no report found; see docs/findings/mysql-doublewrite-unsynced
+  title: a page that a power failure has torn is not repaired, for one of two causes
+  issue: no report found; see docs/findings/mysql-doublewrite-unsynced and docs/findings/mysql-torn-system-page
   since: 2026-12-29
 - fingerprint: 2dd09d0c1c20
   case: nats
