@@ -8,7 +8,7 @@ use crate::{PORT, Replication, patroni::system::HOME};
 /// The client port of etcd. Patroni connects to this port.
 pub(super) const ETCD: u16 = 2379;
 /// The port at which the members of Patroni ask each other for their state.
-const REST: u16 = 8008;
+pub(super) const REST: u16 = 8008;
 
 /// Returns the configuration of a node as JSON, which is also valid YAML.
 pub(super) fn text(

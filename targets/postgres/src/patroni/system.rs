@@ -9,7 +9,7 @@ use control::{
 };
 use kit::{Login, Release, Server, Tls};
 
-use super::configuration::{self, ETCD};
+use super::configuration::{self, ETCD, REST};
 use crate::{
     PORT, Replication,
     connection::Access,
@@ -62,6 +62,28 @@ trap 'kill -TERM $(cat "/proc/$all/task/$all/children")' TERM
 while kill -0 "$all" 2>/dev/null; do wait "$all"; done
 "#;
 
+/// A Python program that prints the members, as the Patroni at the address in its argument knows them.
+const MEMBERS: &str = "
+import http.client, sys
+patroni = http.client.HTTPConnection(sys.argv[1], timeout=5)
+patroni.request('GET', '/cluster')
+print(patroni.getresponse().read().decode())
+";
+
+/// Checks that a standby may take over from the primary. Commits can succeed some seconds before Patroni has recorded one.
+fn has_successor(cluster: &Cluster, leader: &Node) -> Result<(), String> {
+    let at = format!("{}:{REST}", leader.address);
+    let ask = Command::new(["python3", "-c", MEMBERS, at.as_str()]).idempotent();
+    let said = cluster
+        .remote(&leader.name)
+        .run(&ask)
+        .map_err(|e| e.to_string())?;
+    match said.text().contains("sync_standby") {
+        true => Ok(()),
+        false => Err("Patroni has recorded no synchronous standby".to_owned()),
+    }
+}
+
 /// Creates a command like [`software::script`], for the PostgreSQL that the node has installed.
 fn script(text: &str, args: impl IntoIterator<Item = String>) -> Command {
     software::script(&Release::usual(&SOFTWARE), text, args)
@@ -101,11 +123,14 @@ impl Patroni {
     }
 
     /// Checks that all nodes follow one primary, and that the primary has enough synchronous standbys to acknowledge a commit.
-    fn healthy(&self) -> Result<(), Unhealthy> {
+    fn healthy(&self, cluster: &Cluster) -> Result<(), Unhealthy> {
         let leader = health::whole(system::positions(&self.access, &self.nodes))?;
         let waited = self.replication.standbys(self.nodes.len());
         match system::synchronous(&self.access, &leader) {
-            Ok(synchronous) if synchronous >= waited => Ok(()),
+            Ok(_) if waited == 0 => Ok(()),
+            Ok(synchronous) if synchronous >= waited => {
+                has_successor(cluster, &leader).map_err(|why| (leader, why))
+            }
             Ok(fewer) => Err((
                 leader,
                 format!("{fewer} of {waited} standbys are synchronous"),
@@ -149,7 +174,7 @@ impl System for Patroni {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || self.healthy();
+        let healthy = || self.healthy(cluster);
         let runs = || kit::all_run(cluster, self, &self.nodes);
         kit::await_all_healthy("Patroni", LOG, within, healthy, runs)
     }
