@@ -554,9 +554,9 @@ schedule:
         let _alone = lab();
         let shell = Shell::new();
         shell.write("cut.yaml", CUT);
+        // The verdict depends on the release: 3.0.2 loses writes here (docs/targets/postgres.md).
         shell
             .judged(&["run", "cut.yaml"])
-            .code(0)
             .says("1 change of leader");
     }
 }
