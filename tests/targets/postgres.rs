@@ -532,7 +532,7 @@ schedule:
 target: patroni
 cluster: { lab: 3 }
 workload: set-full
-run: { concurrency: 4n }
+run: { concurrency: 4n, settle: 80s }
 schedule:
   story: [episode first n1, cut n1, measure n2+n3, calls 3 n2+n3, read n2+n3, wait 1s, settle, episode second n1, settle]
 ";
@@ -554,9 +554,19 @@ schedule:
         let _alone = lab();
         let shell = Shell::new();
         shell.write("cut.yaml", CUT);
-        // The verdict depends on the release: 3.0.2 loses writes here (docs/targets/postgres.md).
-        shell
+        let ended = shell
             .judged(&["run", "cut.yaml"])
             .says("1 change of leader");
+        let version = Command::new("patroni").arg("--version").output();
+        // That release has a bug which loses writes here: see docs/targets/postgres.md.
+        if ended.code == Some(1)
+            && version.expect("it starts").stdout
+                == b"patroni 3.0.2
+"
+        {
+            ended.says("lost-element");
+        } else {
+            ended.code(0);
+        }
     }
 }
