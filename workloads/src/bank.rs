@@ -5,9 +5,9 @@
 //! transfers are refused for lack of money.
 
 use checkers::{Balances, convergence::Holds, durability::{Durability, Effect}, online::Alone, sieve::{self, Sieve}};
-use generator::{GeneratorExt as _, from_fn, phases, repeat};
+use generator::{Context, Generator, GeneratorExt as _, Next, Workers, from_fn};
 use history::{
-    History, Key,
+    Event, History, Key, Moment, Outcome,
     foreign::Imported,
     ops::{Bank, BankCall, BankReturn},
 };
@@ -67,6 +67,38 @@ impl Settings for BankSettings {
             )),
             Self { transfer: 0, .. } => Some(("transfer", "it must be at least 1".to_owned())),
             _ => None,
+        }
+    }
+}
+
+/// Reads the initial balances before any transfer, because every later read is compared with them.
+///
+/// It waits only for its own reads. `phases` would wait until all workers are free, and a story offers only those of one node.
+struct AfterFirstRead<G> {
+    calls: G,
+    has_read: bool,
+    /// The workers whose first reads are open.
+    reading: Workers,
+}
+
+impl<G: Generator<Bank>> Generator<Bank> for AfterFirstRead<G> {
+    fn next(&mut self, cx: &Context) -> Next<BankCall> {
+        match (self.has_read, self.reading.is_empty()) {
+            (false, _) => Next::Call(BankCall::Read, cx.workers),
+            (true, false) => Next::Pending,
+            (true, true) => self.calls.next(cx),
+        }
+    }
+
+    fn update(&mut self, cx: &Context, event: &Event<Bank>) {
+        let worker = cx.worker(event.process);
+        match &event.moment {
+            Moment::Invoke(_) if !self.has_read => self.reading.insert(worker),
+            Moment::Complete(outcome) if self.reading.contains(worker) => {
+                self.reading.remove(worker);
+                self.has_read |= matches!(outcome, Outcome::Ok(_));
+            }
+            _ => self.calls.update(cx, event),
         }
     }
 }
@@ -162,8 +194,7 @@ impl Workload for Banks {
             })
         });
         Some(Load {
-            // Read the initial balances before any transfer, because every later read is compared with them.
-            calls: phases([repeat(BankCall::Read).until_ok().boxed(), calls.boxed()]).boxed(),
+            calls: AfterFirstRead { calls, has_read: false, reading: Workers::NONE }.boxed(),
             last: last::each_once::<Bank>(conditions.settle, || vec![BankCall::Read]),
             watch: Some(Box::new(Alone::new("bank", opened))),
         })

@@ -339,10 +339,26 @@ mod tests {
     #[test]
     fn a_workload_that_must_read_before_it_writes_may_do_so() {
         let (helm, mut scheduler) = steered::<Banks>();
-        helm.send(0, Errand::Write);
-        assert!(
-            matches!(scheduler.poll(Nanos(0)), Step::Start(_, _, call) if Banks::is_read(&call))
+        let sent = |scheduler: &mut Scheduler<_, _>, node| {
+            helm.send(node, Errand::Write);
+            match scheduler.poll(Nanos(0)) {
+                Step::Start(_, _, call) => Some(Banks::changes(&call)),
+                _ => None,
+            }
+        };
+        let balances = || Outcome::Ok(history::ops::BankReturn::Balances(Default::default()));
+        assert_eq!(
+            [0, 1].map(|node| sent(&mut scheduler, node)),
+            [Some(false); 2]
         );
+        scheduler.complete(Nanos(0), 0, balances());
+        assert_eq!(
+            sent(&mut scheduler, 0),
+            None,
+            "the other read is still open"
+        );
+        scheduler.complete(Nanos(0), 1, balances());
+        assert_eq!(sent(&mut scheduler, 0), Some(true));
     }
 
     #[test]
