@@ -72,20 +72,21 @@ pub fn assert_nothing_left(home: &Path) {
 
 /// Makes a run without faults on a new lab. Meanwhile, tries `script` on n1 until it succeeds.
 pub fn run_beside(shell: &Shell, nodes: &str, args: &[&str], script: &str) -> Ended {
-    const LAB: &str = "test-beside";
-    let up = ["lab", "up", "--name", LAB, "--nodes", nodes];
+    // Tests run side by side, in threads or in processes, and each needs a lab of its own.
+    let lab = &*format!("beside-{}", rustix::thread::gettid());
+    let up = ["lab", "up", "--name", lab, "--nodes", nodes];
     shell.judged(&up).code(0);
     let (ended, done) = std::thread::scope(|scope| {
-        let run = [&["run"], args, &["--lab", LAB, "--faults", "none"]].concat();
+        let run = [&["run"], args, &["--lab", lab, "--faults", "none"]].concat();
         let run = scope.spawn(move || shell.schism(&run));
-        let on_node = ["lab", "ssh", "--name", LAB, "n1", "sh", "-c", script];
+        let on_node = ["lab", "ssh", "--name", lab, "n1", "sh", "-c", script];
         let mut done = false;
         while !done && !run.is_finished() {
             done = shell.schism(&on_node).code == Some(0);
         }
         (run.join().expect("the run ends"), done)
     });
-    shell.judged(&["lab", "down", "--name", LAB]).code(0);
+    shell.judged(&["lab", "down", "--name", lab]).code(0);
     assert!(done, "the script never succeeded: {script}");
     ended
 }
