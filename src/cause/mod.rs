@@ -209,7 +209,8 @@ impl Cause {
 
     /// Returns the conditions as a part of a sentence.
     pub(crate) fn words(&self) -> String {
-        let is_brief = !self.tested && self.needs.len() > 1;
+        // Without their moments, several faults of one kind would read as a single one.
+        let is_brief = !self.tested && distinct(self.needs.iter().map(Need::bare)).len() > 1;
         let needs = distinct(
             self.needs
                 .iter()

@@ -113,6 +113,17 @@ fn a_sentence_has_the_harm_and_claims_only_a_tested_cause() {
 }
 
 #[test]
+fn untested_faults_of_one_kind_keep_what_tells_them_apart() {
+    let words = cause(&[WAL, UNDONE], "lost", false).words();
+    assert!(
+        words.starts_with(
+            "after a power loss that takes the unsynced writes to wal and a power loss "
+        ),
+        "{words}"
+    );
+}
+
+#[test]
 fn a_bug_without_faults_is_named_by_its_settings() {
     let mut seen = Sighting {
         harm: Harm::Isolation,
