@@ -364,6 +364,7 @@ impl<'a> Drive<'a> {
                 exhausted: &tally.exhausted,
                 is_first: !tally.crashing.has_begun,
                 longest: longest.min(for_states.unwrap_or_default()),
+                overhead: tally.crashing.overhead,
                 fail_fast: self.terms.args.run.campaign.until_fail && !tally.accepts_any(),
             },
             crashes_are_due: for_states.is_some()

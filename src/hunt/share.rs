@@ -35,7 +35,7 @@ pub(super) struct Share {
     pub(super) is_futile: bool,
     spent: Duration,
     /// What the last turn took besides its states.
-    overhead: Duration,
+    pub(super) overhead: Duration,
 }
 
 impl Share {

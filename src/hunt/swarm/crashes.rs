@@ -26,6 +26,8 @@ pub(in crate::hunt) struct Turn<'a> {
     pub(in crate::hunt) is_first: bool,
     /// The time that the states may take.
     pub(in crate::hunt) longest: Duration,
+    /// The time that the first start, the recording and the controls are expected to take. `run.time` must cover it too.
+    pub(in crate::hunt) overhead: Duration,
     /// Whether the first bug ends the hunt.
     pub(in crate::hunt) fail_fast: bool,
 }
@@ -81,7 +83,7 @@ impl Swarm {
             layers,
             "run.time",
             Time(Duration::from_secs(
-                turn.longest.min(LONGEST).as_secs().max(2),
+                (turn.overhead + turn.longest.min(LONGEST)).as_secs().max(2),
             ))
             .to_string(),
         )?;

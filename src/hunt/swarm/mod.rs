@@ -816,6 +816,7 @@ mod tests {
                 exhausted,
                 is_first,
                 longest,
+                overhead: Duration::ZERO,
                 fail_fast: false,
             },
             crashes_are_due: true,
@@ -867,6 +868,17 @@ mod tests {
             assert_eq!(plan.nodes, 3);
             deck.put_off(SETUP, &plan.setup, 30);
         }
+    }
+
+    #[cfg(feature = "etcd")]
+    #[test]
+    fn a_slow_recording_does_not_take_the_time_of_its_states() {
+        let (swarm, none) = (swarm("etcd", &[]), BTreeSet::new());
+        let (mut deck, mut now) = (Deck::new(Seed(7), Drawn::new()), situation(&none, false));
+        now.turn.overhead = Duration::from_secs(100);
+        let plan = swarm.attempt(&mut deck, &now, Some(now.turn)).unwrap();
+        let time = plan.layers.config().unwrap().run.time;
+        assert_eq!(time.0, Duration::from_secs(160));
     }
 
     #[cfg(feature = "etcd")]
