@@ -9,7 +9,7 @@ use checkers::{
 use history::Nanos;
 use regex::Regex;
 use reports::FindingEntry;
-use subject::health::{Ended, Entry};
+use subject::health::{Ended, Entry, LastWords};
 
 /// The number of words and of frames that count.
 const WORDS: usize = 24;
@@ -138,9 +138,9 @@ pub(crate) fn of_finding(run: &Path, found: &FindingEntry, entries: &[Entry]) ->
 
 /// Returns the signature of an exit in the run with this folder, unless the process has said nothing.
 pub(crate) fn of_exit(run: &Path, ended: &Ended) -> Option<String> {
-    let cause = ended.said.cause()?;
-    let mut parts = vec![shape(cause)];
-    parts.extend(frames(&run.join("nodes").join(&ended.exit.node), cause));
+    let Ended { exit, said } = ended;
+    let mut parts = vec![shape(said.cause()?)];
+    parts.extend(frames(&run.join("nodes").join(&exit.node), said));
     Some(parts.join(" in "))
 }
 
@@ -153,11 +153,14 @@ pub(crate) fn shape(line: &str) -> String {
     Vec::from_iter(words.filter(steady).take(WORDS)).join(" ")
 }
 
-/// Returns the top functions of the stack trace that follows the line `cause` in one of the logs in this folder.
-fn frames(folder: &Path, cause: &str) -> Vec<String> {
+/// Returns the top functions of the stack trace that follows these last words in one of the logs in this folder.
+fn frames(folder: &Path, said: &LastWords) -> Vec<String> {
     let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
     let logs = files.filter_map(|file| std::fs::read(file.path()).ok());
-    let mut found = logs.map(|log| frames_in(&String::from_utf8_lossy(&log), cause));
+    let mut found = logs.filter_map(|log| {
+        let log = String::from_utf8_lossy(&log);
+        Some(frames_in(said.life_in(&log)?, said.cause()?))
+    });
     found.find(|frames| !frames.is_empty()).unwrap_or_default()
 }
 
@@ -208,6 +211,22 @@ mod tests {
             assert_eq!(signature, Some(shape(released)));
         }
         assert!(names("the server on n1 died", "n1") && !names("n10 crashed", "n1"));
+    }
+
+    #[test]
+    fn crashes_with_the_same_words_each_have_their_own_frames() {
+        let life = |second, function| {
+            format!(
+                "=== schism starts db\n0:0{second} ready\npanic: nil\n\ngoroutine 1 [running]:\n{function}(0x0)\n"
+            )
+        };
+        let lives = [life(1, "db.read"), life(2, "db.compact")];
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("db.log"), lives.concat()).unwrap();
+        assert_eq!(
+            lives.map(|life| frames(folder.path(), &LastWords::of(&[life]))),
+            [["db.read"], ["db.compact"]]
+        );
     }
 
     #[test]

@@ -219,6 +219,14 @@ impl LastWords {
         patterns.find_map(last).or_else(|| self.lines().last())
     }
 
+    /// Returns the part of a whole log that the process with these last words has written. Others may have ended with the same
+    /// [cause](Self::cause), so the lines around it decide.
+    pub fn life_in<'a>(&self, log: &'a str) -> Option<&'a str> {
+        let cause = self.cause()?;
+        let lives = log.split(START).filter(|life| life.contains(cause));
+        lives.max_by_key(|life| self.lines().filter(|line| life.contains(line)).count())
+    }
+
     /// Returns the last warning or error of a process that still runs.
     pub fn warning(&self) -> Option<&str> {
         let mut lines = self.tail.iter().map(String::as_str);
