@@ -109,7 +109,8 @@ impl Checker<Queue> for Delivery {
                             told("delivery of a failed enqueue", text, UNLESS_MISREPORTED)
                         }),
                         None => findings.add("phantom-value", &[*at], || {
-                            let text = format!("{} Nobody ever tried to enqueue it.", got(*at));
+                            let text =
+                                format!("{} Nobody ever tried to enqueue it there.", got(*at));
                             told("message from nowhere", text, CERTAIN)
                         }),
                     }

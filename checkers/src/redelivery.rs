@@ -270,7 +270,8 @@ impl Checker<Deliveries> for Redelivery {
             let (call, code, title, since) =
                 match (message.published.map(|at| (at, &spans[at].outcome)), first) {
                     (None, Some(at)) => {
-                        let text = format!("{} Nobody ever tried to publish it.", got(at));
+                        let text =
+                            format!("{} Nobody ever tried to publish it to this queue.", got(at));
                         findings.add("phantom-value", &[at], || {
                             told("message from nowhere", text, CERTAIN)
                         });

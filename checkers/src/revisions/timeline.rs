@@ -264,6 +264,9 @@ impl Timeline {
                 },
             ) = (self.placed[&by].0, known.unwrap_or_default());
             case.tell(WRONG_ENTRY, &[by, at], || match known {
+                None if revision == entry.changed => format!(
+                    "The first call put {value} into key {key} at revision {revision}, but another call changed that key at the same revision."
+                ),
                 None => format!("The first call put {value} into key {key} at revision {revision}, and not at {}.", entry.changed),
                 Some(_) => format!(
                     "The put made version {version} of key {key}, created at revision {created}, with the lease {lease:?}. The second call found \
