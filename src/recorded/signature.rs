@@ -1,39 +1,19 @@
 //! Tells one failure of a node from another by the line of its log that names the cause, and by the top of its stack trace.
 
-use std::{path::Path, sync::LazyLock};
+use std::path::Path;
 
 use checkers::{
     caveat::STALENESS,
     health::{CRASHED, NO_RECOVERY, NO_RESTART, SUSPICIOUS_LOG, names},
 };
 use history::Nanos;
-use regex::Regex;
 use reports::FindingEntry;
 use subject::health::{Ended, Entry, LastWords};
 
-/// The number of words and of frames that count.
+/// The number of words that count.
 const WORDS: usize = 24;
-const FRAMES: usize = 2;
-/// The number of lines after the cause in which a stack trace is looked for.
-const REACH: usize = 80;
 /// Words that are part of a date.
 const DATES: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun";
-
-/// A frame of Go or of the JVM, with the name of its function.
-static FRAME: LazyLock<Regex> = LazyLock::new(|| {
-    let pattern = r"^(?:\s+at )?([\w./*()\[\]$<>-]+\.[\w$<>]+)\(.*\)(?: ~?\[.*\])?$";
-    Regex::new(pattern).expect("the pattern is valid")
-});
-/// A frame with a name, as the C library prints it: `mariadbd(_Z12trans_commitP3THD+0xab)[0x55]`. MySQL demangles the name.
-static NATIVE: LazyLock<Regex> = LazyLock::new(|| {
-    let pattern = r"^[^(]*\(([A-Za-z_][\w:]*).*\+0x[0-9a-f]+\) ?\[0x[0-9a-f]+\]$";
-    Regex::new(pattern).expect("the pattern is valid")
-});
-/// Functions of a runtime, a logger or a signal's handler, which top unrelated traces.
-static COMMON: LazyLock<Regex> = LazyLock::new(|| {
-    let pattern = r"^(runtime|sync|log|java|jdk|sun|scala)[./]|/zap|capnslog|^\w*(?i:stacktrace|signal|abort|assert|raise|pthread_kill)\w*$";
-    Regex::new(pattern).expect("the pattern is valid")
-});
 
 /// What stays the same each time that a bug shows.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -157,22 +137,8 @@ pub(crate) fn shape(line: &str) -> String {
 fn frames(folder: &Path, said: &LastWords) -> Vec<String> {
     let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
     let logs = files.filter_map(|file| std::fs::read(file.path()).ok());
-    let mut found = logs.filter_map(|log| {
-        let log = String::from_utf8_lossy(&log);
-        Some(frames_in(said.life_in(&log)?, said.cause()?))
-    });
+    let mut found = logs.map(|log| said.frames_in(&String::from_utf8_lossy(&log)));
     found.find(|frames| !frames.is_empty()).unwrap_or_default()
-}
-
-fn frames_in(log: &str, cause: &str) -> Vec<String> {
-    let after = log.rsplit_once(cause).map_or("", |(_, after)| after);
-    let lines = after.lines().skip(1).take(REACH);
-    let frames = lines.filter_map(|line| FRAME.captures(line).or_else(|| NATIVE.captures(line)));
-    let names = frames.filter_map(|frame| Some(frame.get(1)?.as_str()));
-    let own = names.filter(|name| !COMMON.is_match(name)).take(FRAMES);
-    // The path of a Go package may contain a version.
-    own.filter_map(|name| name.rsplit('/').next().map(Into::into))
-        .collect()
 }
 
 #[cfg(test)]
@@ -227,24 +193,5 @@ mod tests {
             lives.map(|life| frames(folder.path(), &LastWords::of(&[life]))),
             [["db.read"], ["db.compact"]]
         );
-    }
-
-    #[test]
-    fn the_top_frames_are_those_of_the_system() {
-        let go = "panic: nil\n\ngoroutine 1 [running]:\nruntime.gopanic({0x1})\n\t/go/panic.go:1 +0x1\n\
-                  example.org/db/v3/store.(*Tx).Commit(0x0)\n\t/a.go:2\nmain.run(...)\nmain.main()\n";
-        assert_eq!(
-            frames_in(go, "panic: nil"),
-            ["store.(*Tx).Commit", "main.run"]
-        );
-        let java = "java.io.EOFException\n\tat java.base/java.io.Data.readInt(Data.java:3)\n\tat org.db.Log.open(Log.java:9)\n";
-        assert_eq!(frames_in(java, "java.io.EOFException"), ["org.db.Log.open"]);
-        let native = "got signal 11\ndb(handle_fatal_signal+0x1c7)[0x55]\ndb(+0xde589e)[0x56]\ndb(_Z6commitP3THD+0xab)[0x57]\n\
-                      /bin/db(Log::write(THD*, bool)+0x2e) [0x58]\ndb(main+0x1)[0x59]\n";
-        assert_eq!(
-            frames_in(native, "got signal 11"),
-            ["_Z6commitP3THD", "Log::write"]
-        );
-        assert_eq!(frames_in(go, "another cause"), [""; 0]);
     }
 }

@@ -5,6 +5,7 @@
 mod data;
 mod excuses;
 mod exits;
+mod frames;
 pub mod leads;
 mod nodes;
 mod recovery;

@@ -6,6 +6,8 @@ use history::Nanos;
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 
+use super::frames;
+
 /// The line with which schism marks each start of a daemon in its log.
 const START: &str = "=== schism starts";
 /// The number of lines that are kept for matching excuses.
@@ -116,13 +118,16 @@ pub struct LastWords {
     /// When each of these lines was written, if that is known.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     written: Vec<Option<Written>>,
+    /// The function that used a bad pointer. The report of such a death has the same words for every bug.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    function: Option<String>,
 }
 
 impl LastWords {
     /// Picks the last words from the ends of a node's logs. Only the lines since the last start count.
     pub fn of(logs: &[String]) -> Self {
         let (mut death, mut last, mut tail) = (None, None, Vec::new());
-        let mut shortage = None;
+        let (mut shortage, mut function) = (None, None);
         for log in logs {
             let life = log.rsplit_once(START).map_or(log.as_str(), |(_, life)| {
                 life.split_once('\n').map_or("", |(_, rest)| rest)
@@ -136,6 +141,9 @@ impl LastWords {
                 let reason = before.iter().rfind(|line| ABORT.is_match(line));
                 let report = lines[at..].iter().take(2);
                 let words = reason.into_iter().chain(report).map(|line| shortened(line));
+                if death.is_none() && is_blunder(lines[at]) {
+                    function = frames::top(life, lines[at]).into_iter().next();
+                }
                 death = death.or(Some(words.collect()));
                 let not_in_tail =
                     at.saturating_sub(BEFORE)..at.min(lines.len().saturating_sub(TAIL));
@@ -151,6 +159,7 @@ impl LastWords {
             tail,
             shortage,
             written: Vec::new(),
+            function,
         }
     }
 
@@ -219,12 +228,15 @@ impl LastWords {
         patterns.find_map(last).or_else(|| self.lines().last())
     }
 
-    /// Returns the part of a whole log that the process with these last words has written. Others may have ended with the same
-    /// [cause](Self::cause), so the lines around it decide.
-    pub fn life_in<'a>(&self, log: &'a str) -> Option<&'a str> {
-        let cause = self.cause()?;
+    /// Returns the top functions of the stack trace that follows these last words in a whole log. Other processes may have ended with
+    /// the same [cause](Self::cause), so the lines around it decide.
+    pub fn frames_in(&self, log: &str) -> Vec<String> {
+        let Some(cause) = self.cause() else {
+            return Vec::new();
+        };
         let lives = log.split(START).filter(|life| life.contains(cause));
-        lives.max_by_key(|life| self.lines().filter(|line| life.contains(line)).count())
+        let own = lives.max_by_key(|life| self.lines().filter(|line| life.contains(line)).count());
+        frames::top(own.unwrap_or_default(), cause)
     }
 
     /// Returns the last warning or error of a process that still runs.
@@ -248,7 +260,10 @@ impl LastWords {
         match self.thrown().zip(other.thrown()) {
             Some((one, other)) => shape(one) == shape(other),
             None => {
+                // A stack trace may be missing, if the log was read before it was written.
+                let functions = self.function.as_ref().zip(other.function.as_ref());
                 self.source() == other.source()
+                    && functions.is_none_or(|(one, other)| one == other)
                     && shape(&self.quoted.concat()) == shape(&other.quoted.concat())
             }
         }
@@ -361,6 +376,18 @@ mod tests {
             assert!(said("log0recv.cc").is_like(&said("log0recv.cc")));
             assert!(!said("log0recv.cc").is_like(&said("os0file.cc")));
         }
+    }
+
+    #[test]
+    fn bad_pointers_in_different_functions_are_not_alike() {
+        let said = |frame| {
+            LastWords::of(&[format!(
+                "panic: runtime error: invalid memory address\n\ngoroutine 1 [running]:\n{frame}\n"
+            )])
+        };
+        let read = said("db.read(0x0)");
+        assert!(!read.is_like(&said("db.compact(0x0)")));
+        assert!(read.is_like(&said("db.read(0x8)")) && read.is_like(&said("")));
     }
 
     #[test]
