@@ -9,7 +9,7 @@ fn judged_every(gap: u64, calls: &[String]) -> String {
     judged_by(&RevisionOrder, gap, calls)
 }
 
-fn judged_by(checker: &dyn Checker<Mvcc>, gap: u64, calls: &[String]) -> String {
+fn history_of(gap: u64, calls: &[String]) -> History<Mvcc> {
     let mut column = 0;
     let lines = calls.iter().enumerate().map(|(at, call)| {
         let line = format!("p{at:03}: {}|{call}|\n", " ".repeat(column));
@@ -22,8 +22,11 @@ fn judged_by(checker: &dyn Checker<Mvcc>, gap: u64, calls: &[String]) -> String 
         span.start = Nanos(at * gap * 1_000_000);
         span.end = Some(Nanos(span.start.0 + 1_000_000));
     }
-    let history = History::of_spans(history::Nodes::default(), spans);
-    match checker.check(&history, Budget::default()) {
+    History::of_spans(history::Nodes::default(), spans)
+}
+
+fn judged_by(checker: &dyn Checker<Mvcc>, gap: u64, calls: &[String]) -> String {
+    match checker.check(&history_of(gap, calls), Budget::default()) {
         Verdict::Fail(found) => Vec::from_iter(found.into_iter().map(|it| it.code)).join(" "),
         Verdict::Unknown(cause) if cause.code == "revisions/silent-watches" => "silent".to_owned(),
         Verdict::Unknown(cause) if cause.code == "revisions/lease-overdue" => "overdue".to_owned(),
@@ -239,6 +242,23 @@ fn a_revoke_that_deletes_has_a_revision_of_its_own() {
         "revision-backwards revision-reused"
     );
     assert_eq!(of([create(2, 1, 3), revoke(3)]), "revision-reused");
+}
+
+#[test]
+fn a_put_whose_revision_another_has_is_not_said_to_be_at_a_wrong_one() {
+    let calls = [
+        create(1, 1, 2),
+        create(1, 2, 2),
+        read(2, &[new(1, 1, 2)]),
+        read(2, &[new(1, 2, 2)]),
+    ];
+    let Verdict::Fail(found) = RevisionOrder.check(&history_of(1000, &calls), Budget::default())
+    else {
+        panic!("two puts have one revision");
+    };
+    let wrong = found.iter().find(|it| it.code == "wrong-entry");
+    let text = &wrong.expect("one read has the other entry").explanation;
+    assert!(text.contains("at the same revision"), "{text}");
 }
 
 #[test]
