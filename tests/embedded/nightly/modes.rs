@@ -136,7 +136,8 @@ fn several_primaries_agree_on_an_order_of_writes_while_their_clocks_are_right() 
 #[test]
 #[ignore = "long"]
 fn a_primary_with_a_wrong_clock_loses_the_writes_that_it_accepts() {
-    let args = "--mode multi-primary --workload register --faults clock --time 40s --fail-fast";
+    // The default errors begin at 20 ms, which can be less than the time between a client's calls on a key.
+    let args = "--mode multi-primary --workload register --faults clock --set faults.clock.by=5s..1m --time 40s --fail-fast";
     breaks(args, "not sequential-keys");
 }
 
