@@ -194,7 +194,7 @@ fn a_port_conflict_names_the_other_server_and_leaves_nothing_on_the_node() {
     let serves = || node("redis-cli ping").out.contains("PONG");
     assert!(eventually(Duration::from_secs(120), serves));
     shell
-        .judged(&["run", "redis", "--lab", LAB, "--faults", "none"])
+        .schism(&["run", "redis", "--lab", LAB, "--faults", "none"])
         .code(4)
         .says("(redis-server), which schism did not start");
     node("ls /var/lib/schism-redis").says("No such file or directory");

@@ -9,7 +9,7 @@ use std::{
 };
 
 use crate::{
-    support::{Shell, eventually},
+    support::{Shell, UNTIL_FOUND, eventually},
     targets::root,
 };
 
@@ -29,8 +29,9 @@ fn an_ensemble_passes_under_faults_if_its_servers_catch_up_and_is_caught_if_they
     let revisions = std::fs::read_to_string(revisions).expect("the run recorded the revisions");
     assert!(revisions.lines().count() > 50, "{revisions}");
     let stale = ["--set", "target.sync=false", "--expect", "linearizable"];
-    let soon = ["--faults", "partition", "--fail-fast", "--time", "30s"];
-    run(&[&stale[..], &soon].concat())
+    // A client of a server that is cut off reads only until its first write, which then waits.
+    let cuts = ["--faults", "partition", "--set", "run.reads=0.9"];
+    run(&[&stale[..], &cuts, &UNTIL_FOUND].concat())
         .code(1)
         .says("stale")
         .says("may be stale, as ZooKeeper documents");
