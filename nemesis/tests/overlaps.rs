@@ -684,3 +684,16 @@ fn two_faults_on_one_node_heal_independently_or_the_second_is_refused() {
     let (met, never) = (met.get(), never.get());
     assert!(met > never && never > 100, "{met} overlaps, {never} skips");
 }
+
+#[test]
+fn the_leadership_moves_to_one_node_whatever_the_seed() {
+    let setting = Setting {
+        means: Means::Netem,
+        filter: Filter::Nftables,
+        own_clocks: false,
+    };
+    let spec = FaultSpec::MoveLeader(serde_yaml::from_str("{ at: one }").unwrap());
+    for seed in 0..30 {
+        assert_eq!(Bench::new(setting).inject(1, &spec, seed).err(), None);
+    }
+}

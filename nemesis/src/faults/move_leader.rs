@@ -69,7 +69,11 @@ impl Fault for MoveLeader {
         let mut notes = Vec::new();
         let leader = choice::leader(view, &mut rng, &mut notes)?;
         let from = view.node(&leader)?;
-        let aim = choice::draw(&self.at, &[Aim::All], &mut rng);
+        let aim = match choice::draw(&self.at, &[Aim::All], &mut rng) {
+            // These could draw only the leader, and would do so again at every try.
+            Aim::One | Aim::Minority => Aim::All,
+            aim => aim,
+        };
         let others: Vec<_> = choice::nodes(view, &aim, &mut rng, &mut notes)?
             .into_iter()
             .filter(|node| *node != from && !view.impaired().contains(node.name.as_str()))
