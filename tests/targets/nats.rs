@@ -1,4 +1,4 @@
-//! Tests NATS in three setups: a cluster, a single server that loses power, and a server that schism did not start. All need
+//! Tests NATS in three setups: a cluster, a single server that loses power, and a server that schism did not start. Most need
 //! Debian's NATS package. The first two also need root, because they run in a lab (nodes that schism creates on this machine).
 
 use std::{
@@ -7,63 +7,10 @@ use std::{
     time::Duration,
 };
 
-use serde_json::Value;
-
 use crate::{
     support::{Shell, ended, eventually},
-    targets::{json_lines, read, root},
+    targets::root,
 };
-
-/// A configuration with three faults, which all hit the current leader. The time between the faults is enough to elect a new
-/// leader.
-const ONE_AFTER_THE_OTHER: &str = "
-target: nats
-cluster: { lab: 3 }
-workload: log
-run: { time: 40s }
-schedule:
-  script:
-    - { at: 3s, inject: kill@leader, for: 4s }
-    - { at: 15s, inject: pause@leader, for: 4s }
-    - { at: 27s, inject: partition@leader, for: 6s }
-";
-
-#[test]
-#[ignore = "needs root, sshd, nft and nats-server"]
-fn logs_of_a_cluster_keep_every_message_while_servers_are_cut_off_killed_and_paused() {
-    let _alone = root::alone(&["nats-server"]);
-    let shell = Shell::new();
-    shell.write("nats.yaml", ONE_AFTER_THE_OTHER);
-    let ended = shell.judged(&["run", "nats.yaml"]);
-    if ended.code == Some(1) {
-        assert_only_the_old_leader_differs(&shell, &ended.err);
-    } else {
-        ended.code(0).says("PASS");
-    }
-    root::assert_nothing_left(shell.path());
-}
-
-/// Panics unless the last run has failed only for a bug of NATS 2.9: a leader that was cut off keeps a message that was never
-/// committed. See docs/targets/nats.md.
-fn assert_only_the_old_leader_differs(shell: &Shell, output: &str) {
-    let verdict: Value = serde_json::from_str(&read(shell, "verdict.json")).expect("JSON");
-    let text = |value: &Value| value.as_str().expect("a text").to_owned();
-    assert!(text(&verdict["story"]).contains("\nnats 2.9."), "{output}");
-    for check in verdict["checks"].as_array().expect("a list") {
-        let is_excused = check["name"] == "replicas";
-        assert!(is_excused || check["verdict"] == "pass", "{output}");
-    }
-    let [finding] = &verdict["findings"].as_array().expect("a list")[..] else {
-        panic!("{output}");
-    };
-    let faults = json_lines(&read(shell, "faults.jsonl"));
-    let cut = faults.iter().find(|step| step["kind"] == "partition");
-    let leader = text(&cut.expect("the leader was cut off")["nodes"][0]);
-    let title = text(&finding["title"]);
-    let is_named = title.starts_with(&format!("the data of {leader} differs"))
-        || title.ends_with(&format!("from that of {leader}"));
-    assert!(finding["code"] == "diverged" && is_named, "{output}");
-}
 
 #[test]
 #[ignore = "needs root, sshd, nft and nats-server"]
@@ -205,4 +152,32 @@ fn held_messages_come_again_after_a_kill() {
         super::applications::run(&shell, &line).code(0).says("PASS");
     }
     root::assert_nothing_left(shell.path());
+}
+
+mod releases {
+    use super::*;
+
+    /// A configuration with three faults, which all hit the current leader. The time between the faults is enough to elect a new
+    /// leader. In Debian's version, an old leader can keep messages that were never committed: see docs/targets/nats.md.
+    const ONE_AFTER_THE_OTHER: &str = "
+target: { adapter: nats, version: 2.14.9 }
+cluster: { lab: 3 }
+workload: log
+run: { time: 40s }
+schedule:
+  script:
+    - { at: 3s, inject: kill@leader, for: 4s }
+    - { at: 15s, inject: pause@leader, for: 4s }
+    - { at: 27s, inject: partition@leader, for: 6s }
+";
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, Go and its proxy"]
+    fn logs_of_a_cluster_keep_every_message_while_servers_are_cut_off_killed_and_paused() {
+        let _alone = root::alone(&["go"]);
+        let shell = Shell::new();
+        shell.write("nats.yaml", ONE_AFTER_THE_OTHER);
+        shell.judged(&["run", "nats.yaml"]).code(0).says("PASS");
+        root::assert_nothing_left(shell.path());
+    }
 }
