@@ -32,6 +32,12 @@ pub const NOT_HELD: ErrorClass = ErrorClass::new(
     "the client no longer held the message, as after a new connection, so it sent nothing",
 );
 
+/// The class of a write that exceeds a limit which was set for the size of the data. Such refusals are no proof of an outage.
+pub const OVER_QUOTA: ErrorClass = ErrorClass::new(
+    "over-quota",
+    "the data has reached the size that the server's settings allow",
+);
+
 /// A row in the table of a database's errors: one error, and what it means for the failed call.
 #[derive(Debug)]
 pub struct ErrorRow<Kind> {

@@ -96,7 +96,9 @@ pub use election::Election;
 pub use encryption::handshake;
 pub use encryption::{Attaching, ClientCertificate, Encryption};
 pub use error::{CallError, ConnectError};
-pub use error_table::{COMMON_CLASSES, ErrorClass, ErrorRow, ErrorTable, NOT_HELD, UNLISTED};
+pub use error_table::{
+    COMMON_CLASSES, ErrorClass, ErrorRow, ErrorTable, NOT_HELD, OVER_QUOTA, UNLISTED,
+};
 pub use failings::Failings;
 pub use history::{CORRUPT_VALUE, Key, Seen, TxnCall, TxnOp, TxnReturn, TxnStep, ops::JobState};
 pub use job::Job;

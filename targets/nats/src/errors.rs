@@ -28,6 +28,10 @@ pub(crate) const WRONG_REVISION: u64 = 10071;
 pub(crate) const NO_MESSAGE: u64 = 10037;
 /// The `err_code` if a stream does not exist.
 pub(crate) const NO_STREAM: u64 = 10059;
+/// The `err_code` if a stream did not store a message. Only the text tells a full stream from a failed disk.
+const NOT_STORED: u64 = 10077;
+/// The texts of a stream that has reached `max_bytes` or `max_msgs`. Source: server/store.go.
+const FULL: [&str; 2] = ["maximum bytes exceeded", "maximum messages exceeded"];
 
 pub(crate) const CONNECTION_LOST: ErrorClass = ErrorClass::new(
     "connection-lost",
@@ -57,6 +61,7 @@ pub(crate) const STRANGE_ANSWER: ErrorClass = ErrorClass::new(
 /// Every class of errors that the clients record.
 pub(crate) const CLASSES: &[ErrorClass] = &[
     kit::NOT_HELD,
+    kit::OVER_QUOTA,
     GONE,
     IN_FLIGHT,
     NOT_CONNECTED,
@@ -113,7 +118,7 @@ pub const ROWS: &[Row] = &[
     Row::new(Code(10039), DidNotHappen, "no-jetstream", REQUEST),
     Row::new(Code(10076), DidNotHappen, "no-jetstream", REQUEST),
     Row::new(Code(10023), MayHaveHappened, "out-of-space", APPLIED),
-    Row::new(Code(10077), MayHaveHappened, "not-stored", APPLIED),
+    Row::new(Code(NOT_STORED), MayHaveHappened, "not-stored", APPLIED),
 ];
 
 const TABLE: ErrorTable<Why> = ErrorTable::new(ROWS, CLASSES);
@@ -134,7 +139,11 @@ impl Ended {
 
     /// Converts the error of a call that changes something.
     pub(crate) fn of_change(self) -> CallError {
-        TABLE.of_change(&self.why, self.text)
+        let mut error = TABLE.of_change(&self.why, self.text);
+        if self.why == Code(NOT_STORED) && FULL.iter().any(|it| error.text.starts_with(it)) {
+            error.class = kit::OVER_QUOTA.name;
+        }
+        error
     }
 
     /// Converts the error of a call that only reads.
@@ -154,6 +163,13 @@ mod tests {
     #[test]
     fn the_table_has_no_mistakes() {
         assert_eq!(TABLE.mistakes(), [""; 0]);
+    }
+
+    #[test]
+    fn a_full_stream_is_told_from_a_failed_disk() {
+        let of = |text| Ended::new(Code(NOT_STORED), text).of_change().class;
+        assert_eq!(of("maximum bytes exceeded (10077)"), "over-quota");
+        assert_eq!(of("write 1.blk: input/output error (10077)"), "not-stored");
     }
 
     #[test]

@@ -106,7 +106,7 @@ impl Outcome {
             );
             return;
         }
-        if self.is_overloaded(&what, writes.overload.as_deref()) {
+        if self.is_overloaded(&what, writes.overload.as_deref()) || self.is_full(&what, writes) {
             return;
         }
         let explanation = format!(
@@ -125,6 +125,19 @@ impl Outcome {
             explanation + &cure(excuses, answer),
             (onset(excuses, writes.from), writes.until),
         ));
+    }
+
+    /// Returns whether a quota has kept all writes out, and then leaves the verdict open. One such answer is enough: the other
+    /// nodes could not have taken a write either.
+    fn is_full(&mut self, what: &str, writes: &Writes) -> bool {
+        let mut each = writes.nodes.iter().map(|asked| &asked.seen);
+        let full = each.find(|it| it.answer.split(':').next() == Some(kit::OVER_QUOTA.name));
+        let Some(Unwell { node, answer, .. }) = full.filter(|_| !writes.taken) else {
+            return false;
+        };
+        let text = format!("{what}; {node} said: “{answer}”");
+        self.doubt(UNPROVEN, text, "raise that limit, or lower target.padding");
+        true
     }
 
     /// Judges nodes that have taken no write while the others were absent.
@@ -161,7 +174,7 @@ impl Outcome {
                 "demand a write only of a healthy majority, and with a workload that sends one";
             return self.doubt(UNPROVEN, what, remedy);
         };
-        if self.is_overloaded(&what, writes.overload.as_deref()) {
+        if self.is_overloaded(&what, writes.overload.as_deref()) || self.is_full(&what, writes) {
             return;
         }
         let (who, others) = match absent.is_empty() {

@@ -225,6 +225,10 @@ fn a_system_that_takes_no_writes_fails_if_every_node_refused_and_nothing_else_ex
     );
     let busy = of(|writes| writes.overload = Some("n1 waited".to_owned()));
     assert_eq!(busy, ["machine/overloaded"]);
+    let full = of(|writes| writes.nodes[1].seen.answer = "over-quota: too many bytes".to_owned());
+    assert_eq!(full, ["recovery/unproven"]);
+    let broken = of(|writes| writes.nodes[1].seen.answer = "not-stored: over-quota".to_owned());
+    assert_eq!(broken, ["no-recovery"]);
     let damaged = |nodes| {
         let entries = vec![allows(Excused::Outage, Lasts::Run), no_writes(&[], |_| ())];
         codes(&judged(Terms { nodes, ..terms() }, "corrupt", entries, ""))
