@@ -41,6 +41,26 @@ fn a_server_that_syncs_late_loses_acknowledged_messages_on_power_loss() {
     root::assert_nothing_left(shell.path());
 }
 
+/// The stream is full after its first few messages.
+const FULL: &str = "
+target: { adapter: nats, settings: { stream.set.max_bytes: 500 } }
+cluster: { lab: 1 }
+workload: set
+run: { time: 5s }
+schedule: { script: [{ at: 1s, inject: kill, for: 1s }] }
+";
+
+#[test]
+#[ignore = "needs root, sshd, nft and nats-server"]
+fn a_full_stream_is_no_outage() {
+    let _alone = root::alone(&["nats-server"]);
+    let shell = Shell::new();
+    shell.write("nats.yaml", FULL);
+    let ended = shell.schism(&["run", "nats.yaml"]).code(3);
+    ended.says("raise that limit");
+    root::assert_nothing_left(shell.path());
+}
+
 /// Each task of an operator, one after the other.
 const TASKS: &str = "
 target: { adapter: nats, tiny: true }
