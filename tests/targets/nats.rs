@@ -43,7 +43,7 @@ fn a_server_that_syncs_late_loses_acknowledged_messages_on_power_loss() {
 
 /// The stream is full after its first few messages.
 const FULL: &str = "
-target: { adapter: nats, settings: { stream.set-full.max_bytes: 500 } }
+target: { adapter: nats, settings: { stream.set-full.max_msgs: 20, stream.set-full.discard: new } }
 cluster: { lab: 1 }
 workload: set
 run: { time: 5s }
