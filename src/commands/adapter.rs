@@ -18,7 +18,12 @@ use subject::exit::{Exit, Failure};
 use crate::{
     args::{AdapterCommand, AdapterTestArgs, AdapterTryArgs, Loudness, Progress, RunArgs},
     config::{Config, Layers, read_adapter},
-    execute::{audition::audition, provision, releases},
+    execute::{
+        audition::{Audition, audition},
+        deaths::start_anew,
+        lookout::Lookout,
+        provision, releases,
+    },
     output::{terminal::Terminal, ui::Ui},
     recorded::{logs, tested_adapters},
     registry,
@@ -87,8 +92,9 @@ fn test(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let nodes = provision::provision(entry, &config, &ui)?;
     let (cluster, system) = (&nodes.cluster, nodes.service.system());
     system.install(cluster)?;
-    let checked = match system.start(cluster) {
-        Ok(()) => check(args, file, Some((cluster, system)), terminal),
+    let lookout = Lookout::new(&config, &nodes.service, cluster, &ui)?;
+    let checked = match start_anew(cluster, &**system) {
+        Ok(()) => check(args, file, Some((cluster, system, &lookout)), terminal),
         Err(error) => Err(error.into()),
     };
     if !matches!(checked, Ok(Exit::Pass)) {
@@ -140,8 +146,16 @@ fn test_server(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Fail
         Ui::new(terminal, Progress::None, Loudness::Usual, false),
     );
     releases::fetch_for(&mut config, &mut layers, &ui)?;
-    let mut all = audition(&config, &provision::provision(entry, &config, &ui)?, &ui)?;
-    all.retain(|name, _| asked.is_none_or(|it| it.name == *name));
+    let nodes = provision::provision(entry, &config, &ui)?;
+    let mut keep = |_, _: &Lookout| {
+        keep_logs(&nodes.cluster, &**nodes.service.system(), terminal);
+        Ok(())
+    };
+    let Audition {
+        unserved: mut all,
+        crashes,
+    } = audition(&config, &nodes, &mut keep, &ui)?;
+    all.retain(|name, _| asked.is_none_or(|it| it.name == *name) && !crashes.contains_key(name));
     let served = all.values().filter(|it| it.is_none()).count();
     let checks = all.iter().map(|(name, why)| Checked {
         name,
@@ -155,18 +169,29 @@ fn test_server(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Fail
             .map_or("served".to_owned(), |why| format!("left out: {why}")),
         fix: String::new(),
     });
+    let checks = checks.chain(crashes.iter().map(|(name, how)| crashed(name, how)));
+    let passed = served > 0 && crashes.is_empty();
     terminal.print(&match args.json {
-        true => format!("{}\n", json!({ "adapter": entry.name, "passed": served > 0, "checks": Vec::from_iter(checks.map(|it| as_json(it.name, &it))) })),
-        false => format!("{}\n{} serves {served} of {} workloads\n", String::from_iter(checks.map(|it| line(&it, 12))), entry.name, all.len()),
+        true => format!("{}\n", json!({ "adapter": entry.name, "passed": passed, "checks": Vec::from_iter(checks.map(|it| as_json(it.name, &it))) })),
+        false => format!("{}\n{} serves {served} of {} workloads\n", String::from_iter(checks.map(|it| line(&it, 12))), entry.name, all.len() + crashes.len()),
     });
-    Ok(if served > 0 { Exit::Pass } else { Exit::Fail })
+    Ok(if passed { Exit::Pass } else { Exit::Fail })
+}
+
+fn crashed(name: &'static str, how: &str) -> Checked {
+    Checked {
+        name,
+        mark: Mark::Bad,
+        saw: format!("crashed: {how}"),
+        fix: "read the log of that node".to_owned(),
+    }
 }
 
 /// Makes the checks, on `lab` if there is one.
 fn check(
     args: &AdapterTestArgs,
     file: Arc<AdapterFile>,
-    lab: Option<(&Cluster, &Arc<dyn System>)>,
+    lab: Option<(&Cluster, &Arc<dyn System>, &Lookout)>,
     terminal: &Terminal,
 ) -> Result<Exit, Failure> {
     let deadline: Time = args
@@ -178,11 +203,11 @@ fn check(
         Failure::infrastructure(format!("cannot create a temporary directory: {e}"))
     })?;
     let asked = args.workload.as_deref().map(workload).transpose()?;
-    let first = lab.map(|(cluster, _)| Address {
+    let first = lab.map(|(cluster, ..)| Address {
         host: cluster.nodes()[0].address.clone(),
         port: file.port,
     });
-    if let Some((cluster, system)) = lab {
+    if let Some((cluster, system, _)) = lab {
         system.await_healthy(cluster, conformance::HEALTHY)?;
     }
     let served = served(&file, at.as_ref().or(first.as_ref()));
@@ -218,11 +243,29 @@ fn check(
             }
         };
         let checks = match lab {
-            Some((cluster, system)) => conformance::conduct_on(&trial, cluster, system, &mut tell),
+            Some((cluster, system, _)) => {
+                conformance::conduct_on(&trial, cluster, system, &mut tell)
+            }
             None => conformance::conduct(&trial, &mut tell),
         };
-        let checks = checks.map_err(Failure::infrastructure)?;
-        all.extend(checks.into_iter().map(|checked| (workload.name, checked)));
+        let is_last =
+            checks.is_err() || workloads.last().is_some_and(|it| it.name == workload.name);
+        let crash = lab
+            .filter(|_| is_last)
+            .map(|it| it.2.conclude())
+            .transpose()?;
+        let crash = crash
+            .flatten()
+            .map(|how| crashed("processes", &how))
+            .inspect(tell);
+        let checks = match checks {
+            Err(why) if crash.is_none() => return Err(Failure::infrastructure(why)),
+            checks => checks.into_iter().flatten().chain(crash),
+        };
+        all.extend(checks.map(|checked| (workload.name, checked)));
+        if is_last {
+            break;
+        }
     }
     let bad = all.iter().filter(|(_, c)| c.mark == Mark::Bad).count();
     let exit = if bad == 0 { Exit::Pass } else { Exit::Fail };

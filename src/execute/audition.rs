@@ -2,13 +2,15 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use control::Node;
 use generator::Seed;
 use kit::Service;
-use runner::{Counters, RunClock, StopToken, store::Store};
+use runner::{Counters, StopToken};
 use subject::{Listener, clients::Setup, exit::Failure};
 
-use super::{provision::Provisioned, stage, start::HEALTHY};
+use super::{
+    deaths::start_anew, lookout::Lookout, provision::Provisioned, stage, start::HEALTHY,
+    watch::Watch,
+};
 use crate::{
     config::{Config, WorkloadName},
     output::ui::Ui,
@@ -21,12 +23,25 @@ const LONGEST: Duration = Duration::from_secs(15);
 /// The number of calls of one kind that must have failed, without one that succeeded.
 const FAILURES: u64 = 5;
 
-/// Starts the servers, tries each workload without faults, and stops them. Returns for each the reason why it is not served.
+/// What the workloads have shown.
+#[derive(Default)]
+pub(crate) struct Audition {
+    /// For each workload, the reason why it is not served. A crash is no such reason.
+    pub(crate) unserved: BTreeMap<&'static str, Option<String>>,
+    /// The crashes in words, each with its workload.
+    pub(crate) crashes: BTreeMap<&'static str, String>,
+}
+
+/// Gets the workload of each crash and its record, while the nodes still have their logs.
+type Keep<'a> = dyn FnMut(&'static str, &Lookout) -> Result<(), Failure> + 'a;
+
+/// Starts the servers, tries each workload without faults, and stops them.
 pub(crate) fn audition(
     config: &Config,
     nodes: &Provisioned,
+    keep: &mut Keep<'_>,
     ui: &Ui,
-) -> Result<BTreeMap<&'static str, Option<String>>, Failure> {
+) -> Result<Audition, Failure> {
     let (cluster, system) = (&nodes.cluster, nodes.service.system());
     let space = nodes
         .later
@@ -34,52 +49,50 @@ pub(crate) fn audition(
         .as_ref()
         .expect("an adapter with a client has a space");
     system.install(cluster)?;
-    let ready = system
-        .start(cluster)
-        .and_then(|()| system.await_healthy(cluster, HEALTHY))
-        .map_err(Failure::from);
-    let tried = ready.and_then(|()| {
-        let one = |(number, name)| {
-            let service = space
-                .clone()
-                .called(&format!("{}_{number}", space.name))
-                .service()?;
-            let why = unserved(
-                config,
-                name,
-                (&service, cluster.members()),
-                ui.muted().into(),
-            );
-            if let Err(e) = service.system().stop(cluster)
-                && nodes.space.is_some()
-            {
-                ui.warn(&e.to_string());
-            }
-            Ok((
-                name,
-                why?.map(|it| reports::escape::inert(it.lines().next().unwrap_or_default(), 300)),
-            ))
-        };
-        nodes
-            .service
-            .workloads()
-            .into_iter()
-            .enumerate()
-            .map(one)
-            .collect()
+    let (mut all, mut needs_start, names) = (Audition::default(), true, nodes.service.workloads());
+    let tried = names.iter().enumerate().try_for_each(|(number, &name)| {
+        if needs_start {
+            start_anew(cluster, &**system)?;
+            system.await_healthy(cluster, HEALTHY)?;
+        }
+        let service = space
+            .clone()
+            .called(&format!("{}_{number}", space.name))
+            .service()?;
+        let lookout = Lookout::new(config, &nodes.service, cluster, ui)?;
+        let why = unserved(config, name, &service, &lookout.watch);
+        if let Err(e) = service.system().stop(cluster)
+            && nodes.space.is_some()
+        {
+            ui.warn(&e.to_string());
+        }
+        let mut why =
+            why?.map(|it| reports::escape::inert(it.lines().next().unwrap_or_default(), 300));
+        needs_start = lookout.look()?;
+        if number + 1 == names.len() {
+            lookout.watch.last_stop();
+        }
+        if let Some(crash) = lookout.crash()? {
+            keep(name, &lookout)?;
+            all.crashes.insert(name, crash);
+            why = None;
+        }
+        all.unserved.insert(name, why);
+        Ok(())
     });
     let stopped = system.stop(cluster);
-    tried.and_then(|all| Ok(stopped.map(|()| all)?))
+    tried.and_then(|()| Ok(stopped.map(|()| all)?))
 }
 
 /// Leaves out the workloads that the server cannot serve, and names them.
 pub(super) fn served(
     config: &Config,
     nodes: &Provisioned,
+    keep: &mut Keep<'_>,
     ui: &Ui,
 ) -> Result<Vec<String>, Failure> {
     let (system, mut served) = (registry::name_of(&config.target.adapter), Vec::new());
-    for (name, why) in audition(config, nodes, ui)? {
+    for (name, why) in audition(config, nodes, keep, ui)?.unserved {
         match why {
             Some(why) => ui.warn(&format!(
                 "the workload {name} is left out, because {system} cannot serve it: {why}"
@@ -98,8 +111,8 @@ pub(super) fn served(
 fn unserved(
     config: &Config,
     name: &'static str,
-    (service, nodes): (&Service, &[Node]),
-    ui: Arc<Ui>,
+    service: &Service,
+    watch: &Watch,
 ) -> Result<Option<String>, Failure> {
     let subject = subject::named(name)?;
     let (driven, settings) = subject
@@ -107,26 +120,15 @@ fn unserved(
         .map(|it| it.driven)
         .zip(config.workloads.of(WorkloadName(name)))
         .expect("a client serves it");
-    let lacks = match driven.prepare_within(service, &settings, nodes, LONGEST) {
-        Ok(lacks) => lacks,
-        Err(failure) => return Ok(Some(failure.message)),
-    };
-    let broken =
-        |e: std::io::Error| Failure::infrastructure(format!("cannot try the workload {name}: {e}"));
-    let (place, runtime) = (
-        tempfile::tempdir().map_err(broken)?,
-        tokio::runtime::Runtime::new().map_err(broken)?,
-    );
-    let now = chrono::Utc::now();
-    let (dir, counters) = (
-        Store::open(place.path())?.create(name, "none", now, &runner::store::run_suffix(now, 0))?,
-        Counters::new(),
-    );
+    let prepared = driven.prepare_within(service, &settings, watch.cluster.members(), LONGEST);
+    let runtime = tokio::runtime::Runtime::new()
+        .map_err(|e| Failure::infrastructure(format!("cannot try the workload {name}: {e}")))?;
+    let (counters, nodes) = (Counters::new(), watch.cluster.members());
     runtime.block_on(async {
         let mut clients = driven.open(Setup {
             service,
             settings: &settings,
-            lacks,
+            lacks: prepared.as_ref().cloned().unwrap_or_default(),
             seed: Seed(1),
             expect: service.promise(name).unwrap_or((subject.expects)()[0]),
             clients: nodes.len(),
@@ -136,10 +138,10 @@ fn unserved(
             settle: LONGEST,
             nodes: nodes.to_vec(),
             limits: stage::limits(config, service),
-            clock: RunClock::start(),
-            dir: &dir,
+            clock: watch.clock,
+            dir: &watch.dir,
             counters: &counters,
-            ui: &(ui as Arc<dyn Listener>),
+            ui: &(watch.ui.clone() as Arc<dyn Listener>),
             fail_fast: None,
             long_after: u64::MAX,
             sifted: Default::default(),
@@ -153,9 +155,15 @@ fn unserved(
             }
             stop.stop();
         });
-        clients.work(&enough, LONGEST + stage::SLACK).await?;
+        // The record of a crash needs a history, even an empty one.
+        if prepared.is_ok() {
+            clients.work(&enough, LONGEST + stage::SLACK).await?;
+        }
         Ok::<_, Failure>(clients.close().await?)
     })?;
+    if let Err(failure) = prepared {
+        return Ok(Some(failure.message));
+    }
     let (seen, mut calls) = (counters.snapshot(), BTreeMap::<_, (u64, u64)>::new());
     for ((call, _), outcomes) in &seen.by {
         let sum = calls.entry(call).or_default();

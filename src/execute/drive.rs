@@ -90,8 +90,14 @@ pub(crate) struct Concluded {
     pub(crate) others: Vec<(RunDir, Report)>,
 }
 
-/// Runs the workload and the faults. Blocks, and creates its own async runtime.
-pub(crate) fn run(ready: Ready, sight: Sight, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
+/// Runs the workload and the faults. Blocks, and creates its own async runtime. If a crash has left the workload `unprepared`, only the
+/// nodes are judged.
+pub(crate) fn run(
+    ready: Ready,
+    sight: Sight,
+    unprepared: Option<Failure>,
+    ui: &Arc<Ui>,
+) -> Result<Concluded, Failure> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .thread_name("schism")
@@ -107,7 +113,15 @@ pub(crate) fn run(ready: Ready, sight: Sight, ui: &Arc<Ui>) -> Result<Concluded,
     meta.zero = Some(chrono::Utc::now());
     dir.write_json(META, &meta)?;
     let began = Instant::now();
-    let driving = drive(ready, sight, clock, Arc::clone(ui), stop.clone());
+    let has_turns = matches!(ready.config.schedule, Schedule::Sweep(_));
+    let driving = drive(
+        ready,
+        sight,
+        unprepared,
+        clock,
+        Arc::clone(ui),
+        stop.clone(),
+    );
     let driven = runtime
         .block_on(runtime.spawn(driving))
         .unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))?;
@@ -130,11 +144,21 @@ pub(crate) fn run(ready: Ready, sight: Sight, ui: &Arc<Ui>) -> Result<Concluded,
     broken.extend(dir.write_json(META, &meta).err().map(|e| e.to_string()));
 
     ui.phase("check", Duration::ZERO);
-    let circumstances = Circumstances {
-        sifted: driven.sifted,
-        ..circumstances(&dir, meta)?
+    let check = || {
+        let circumstances = Circumstances {
+            sifted: driven.sifted.clone(),
+            ..circumstances(&dir, meta.clone())?
+        };
+        judge(&dir, circumstances, &signals)
     };
-    let (report, unwritten) = judge(&dir, circumstances, &signals)?;
+    let (mut report, mut unwritten) = check()?;
+    // An orderly stop would change the data that shows a finding.
+    let may_stop =
+        report.findings.is_empty() && !(meta.interrupted || driven.unhealed || has_turns);
+    if may_stop && driven.watch.last_stop() {
+        broken.extend(logs::collect(&cluster, &*system, &dir));
+        (report, unwritten) = check()?;
+    }
     broken.extend(unwritten);
     Ok(Concluded {
         report,
@@ -162,6 +186,7 @@ pub(super) fn circumstances(dir: &RunDir, meta: RunMeta) -> Result<Circumstances
 async fn drive(
     ready: Ready,
     sight: Sight,
+    unprepared: Option<Failure>,
     clock: RunClock,
     ui: Arc<Ui>,
     stop: StopToken,
@@ -175,6 +200,7 @@ async fn drive(
     let follower = ui.follow(&stage.counters);
     ui.phase("workload", stage.time());
     let playing = async {
+        unprepared.map_or(Ok(()), Err)?;
         let (stage, clients) = (&stage, &mut *clients);
         match &stage.config.schedule {
             Schedule::Live(spec) => match &spec.arrangement {

@@ -15,12 +15,14 @@
 pub(crate) mod audition;
 #[cfg(feature = "agent")]
 mod crashes;
+pub(crate) mod deaths;
 mod drive;
 pub(crate) mod dry;
 mod episodes;
 mod heal;
 mod judge;
 mod log_marks;
+pub(crate) mod lookout;
 mod order;
 mod overload;
 mod patience;

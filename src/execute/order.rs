@@ -16,6 +16,7 @@ use crate::{
 };
 
 /// A request for a run, with everything that it needs.
+#[derive(Clone)]
 pub(crate) struct Order {
     /// The configuration.
     pub(crate) config: Config,

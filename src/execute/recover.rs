@@ -15,6 +15,7 @@ use subject::{
 use super::{
     heal::{Recovering, heal},
     stage::{Played, SLACK, Stage, window},
+    watch::Watch,
     whereabouts,
 };
 use crate::process::bug_report::caught_async;
@@ -32,6 +33,7 @@ pub(super) struct Driven {
     pub(super) unhealed: bool,
     pub(super) failure: Option<Failure>,
     pub(super) sifted: Sifted,
+    pub(super) watch: Watch,
 }
 
 /// Takes all steps that the end of the workload allows, and closes the journal.
@@ -99,6 +101,8 @@ pub(super) async fn recover(
         let watch = watch.clone();
         blocking(move || whereabouts::after_faults(&watch)).await;
     }
+    let last = watch.clone();
+    blocking(move || last.count_all_dead()).await;
     let failure = failure.or(watch.unrecorded.get().map(Failure::infrastructure));
     // After an error, the journal may lack calls that the sieve has seen.
     let sifted = failure.is_none().then(|| stage.sifted.clone());
@@ -110,6 +114,7 @@ pub(super) async fn recover(
         unhealed,
         sifted: sifted.unwrap_or_default(),
         failure,
+        watch: watch.clone(),
     }
 }
 

@@ -21,6 +21,7 @@ use subject::{
 };
 
 use super::{
+    deaths::Deaths,
     drive::Ready,
     sides::Sides,
     silence::{self, FirstFault},
@@ -249,6 +250,7 @@ pub(super) fn watch(
         ui: Arc::clone(ui),
         unrecorded: Arc::default(),
         marks: Arc::default(),
+        deaths: Arc::new(Deaths::new(cluster, clock.now())),
         dates_lines: Arc::new((has_words && !config.is_attached()).into()),
     };
     watch.record(&Entry::Terms(Terms {

@@ -12,7 +12,9 @@ use subject::{
 };
 
 use super::{
+    deaths::start_anew,
     drive::{self, Concluded, Ready},
+    lookout::Lookout,
     whereabouts,
 };
 use crate::{
@@ -193,7 +195,7 @@ fn start(
         true => ownership::explain(failure, cluster, &**system),
         false => failure,
     };
-    system.start(cluster).map_err(|e| explained(e.into()))?;
+    start_anew(cluster, &**system).map_err(|e| explained(e.into()))?;
     ui.phase("ready", Duration::ZERO);
     patient()?;
     await_healthy(cluster, system, &patient).map_err(|failure| match environments.suspect() {
@@ -214,9 +216,16 @@ fn start(
     }
     let asked = subject::named(ready.config.workload.0)?.workload;
     let asked = asked.expect("the configuration names a workload that schism can run");
-    ready.lacks = asked
+    ready.lacks = match asked
         .driven
-        .prepare(&ready.service, &ready.settings, cluster.members())?;
+        .prepare(&ready.service, &ready.settings, cluster.members())
+    {
+        Ok(lacks) => lacks,
+        Err(failure) if Lookout::new(&ready.config, &ready.service, cluster, ui)?.look()? => {
+            return drive::run(ready, sight, Some(failure), ui);
+        }
+        Err(failure) => return Err(failure),
+    };
     ready.later.learn(&mut ready.cluster, &mut ready.service)?;
     super::provision::Later::tell(&ready.config, &ready.service, &mut ready.meta, ui);
     let (cluster, system) = (&ready.cluster, ready.service.system());
@@ -243,7 +252,7 @@ fn start(
     ready.dir.write_json(META, &ready.meta)?;
     match &ready.config.schedule {
         Schedule::Sweep(sweep) => super::sweep::run(&ready, sweep, ui),
-        _ => drive::run(ready, sight, ui),
+        _ => drive::run(ready, sight, None, ui),
     }
 }
 

@@ -11,6 +11,7 @@ use subject::exit::Failure;
 
 use super::{
     Order,
+    lookout::Lookout,
     provision::{Provisioned, provision},
     releases,
 };
@@ -33,6 +34,8 @@ pub(crate) struct Survey {
     pub(crate) refused: BTreeMap<Kind, String>,
     /// What the system can do.
     pub(crate) abilities: Abilities,
+    /// The runs that record a crash while a workload was tried out.
+    pub(crate) crashed: Vec<String>,
 }
 
 /// What a system can do with certain options on certain nodes.
@@ -95,9 +98,15 @@ pub(crate) fn survey(mut order: Order, terminal: &Terminal) -> Result<Survey, Fa
     let entry = registry::find(&config.target.adapter)
         .ok_or_else(|| Failure::usage(registry::unknown(&config.target.adapter)))?;
     let nodes = provision(entry, config, &ui)?;
+    let mut crashed = Vec::new();
+    let mut keep = |workload, lookout: &Lookout| {
+        lookout
+            .keep(&order, workload, &nodes, terminal)
+            .map(|run| crashed.push(run))
+    };
     let served = entry
         .client()
-        .map(|_| super::audition::served(config, &nodes, &ui))
+        .map(|_| super::audition::served(config, &nodes, &mut keep, &ui))
         .transpose()?;
     let Provisioned {
         held,
@@ -125,6 +134,7 @@ pub(crate) fn survey(mut order: Order, terminal: &Terminal) -> Result<Survey, Fa
         nodes: Vec::from_iter(cluster.members().iter().map(|node| node.name.clone())),
         faults,
         refused,
+        crashed,
         abilities: Abilities::of(&service, cluster.nodes()),
     };
     survey.abilities.workloads = served.unwrap_or(survey.abilities.workloads);

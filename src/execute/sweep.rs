@@ -93,7 +93,7 @@ pub(super) fn run(first: &Ready, sweep: &Sweep, ui: &Arc<Ui>) -> Result<Conclude
             mounts: Default::default(),
             settings: settings.clone(),
         };
-        let concluded = drive::run(ready, Sight::default(), ui)?;
+        let concluded = drive::run(ready, Sight::default(), None, ui)?;
         let report = &concluded.report;
         let (options, calls) = (serde_json::json!(options), report.stats.counts.total());
         ui.note(&format!(

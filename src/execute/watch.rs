@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeMap,
+    path::Path,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -11,15 +12,18 @@ use std::{
 
 use control::{Cluster, Node, RemoteExt, System};
 use history::fault::{FaultEvent, FaultStep};
-use nemesis::{Circumstance, Injector, Kind, Life, ProcessExit, Sighting};
+use nemesis::{
+    Capabilities, Circumstance, DeadMan, Injector, Kind, Ledger, Life, ProcessExit, Sighting,
+};
 use runner::{RunClock, StopToken, blocking, store::RunDir};
 use subject::{
+    exit::Failure,
     health,
     health::{Digests, Ended, Entry, Excuses, FaultExcuses, HEALTH, Health, LastWords, Remark},
-    record::Record,
+    record::{LEDGER, Record},
 };
 
-use super::{log_marks::Marks, overload::Waits, patience::PATIENCE};
+use super::{deaths::Deaths, log_marks::Marks, overload::Waits, patience::PATIENCE};
 use crate::{output::ui::Ui, recorded::logs};
 
 /// The shortest and the longest time between two looks at a process.
@@ -44,6 +48,7 @@ pub(super) struct Watch {
     /// The first error with which a line of the file was lost. The run must then not pass.
     pub(super) unrecorded: Arc<std::sync::OnceLock<String>>,
     pub(super) marks: Arc<Marks>,
+    pub(super) deaths: Arc<Deaths>,
     /// Whether an excuse may depend on the time of a log line. Only then are the logs marked.
     pub(super) dates_lines: Arc<AtomicBool>,
 }
@@ -66,6 +71,9 @@ impl Watch {
 
     /// Makes an injector report to this watch. With `--fail-fast`, `fail_fast` is stopped at the first crash.
     pub(super) fn listen(&self, injector: Injector, fail_fast: Option<StopToken>) -> Injector {
+        if let Some(token) = fail_fast {
+            self.deaths.fail_fast.get_or_init(|| token);
+        }
         let watch = self.clone();
         let injector = injector.retrying(move |it| watch.record(&Remark::Retried(it.clone())));
         let watch = self.clone();
@@ -78,8 +86,30 @@ impl Watch {
                     allowances,
                 }));
             }
-            Sighting::Exit(exit) => watch.has_ended(&watch.with_words(exit), fail_fast.as_ref()),
+            Sighting::Exit(exit) => {
+                let what = format!(
+                    "{} on {} has ended by itself",
+                    watch.system.name(),
+                    exit.node
+                );
+                watch.has_ended(&watch.with_words(exit), &what);
+            }
         }))
+    }
+
+    /// Returns an injector that only looks at processes and starts them. Its ledger in `folder` stays empty.
+    pub(super) fn without_faults(&self, folder: &Path) -> Result<Injector, Failure> {
+        let (ledger, clock) = (Ledger::open(&folder.join(LEDGER)), self.clock);
+        let injector = Injector::new(
+            self.cluster.clone(),
+            Arc::clone(&self.system),
+            Capabilities::default(),
+            ledger.map_err(|e| Failure::infrastructure(e.to_string()))?,
+            DeadMan::none(),
+            Arc::new(move || clock.now()),
+            Arc::new(|_: &FaultEvent| {}),
+        );
+        Ok(self.listen(injector, None))
     }
 
     fn with_words(&self, exit: ProcessExit) -> Ended {
@@ -104,15 +134,13 @@ impl Watch {
     }
 
     /// Records and shows the end of a process.
-    fn has_ended(&self, ended: &Ended, fail_fast: Option<&StopToken>) {
+    pub(super) fn has_ended(&self, ended: &Ended, what: &str) {
         self.record(&Entry::Exit(ended.clone()));
-        let (name, node) = (self.system.name(), &ended.exit.node);
-        let what = format!("{name} on {node} has ended by itself");
         match self.so_far(|excuses| (excuses.of_exit(ended), excuses.fails(ended))) {
             Some((Some(why), _)) => self.ui.note(&format!("{what}, which is allowed: {why}")),
             judged => {
                 self.ui.warn(&format!("{what}. {}", ended.said.sentence()));
-                if let (Some((_, true)), Some(token)) = (judged, fail_fast) {
+                if let (Some((_, true)), Some(token)) = (judged, self.deaths.fail_fast.get()) {
                     token.stop();
                 }
             }
@@ -124,7 +152,7 @@ impl Watch {
         self.words(name, LastWords::of)
     }
 
-    fn words(&self, name: &str, pick: fn(&[String]) -> LastWords) -> LastWords {
+    pub(super) fn words(&self, name: &str, pick: impl Fn(&[String]) -> LastWords) -> LastWords {
         let remote = self.cluster.remote(name);
         let fetch = |log: String| {
             let bytes = logs::fetch(&**remote, &log, LAST_BYTES).ok()?;
@@ -143,15 +171,18 @@ impl Watch {
 
     /// Receives a step of a fault. The end of a fault is the time against which the lines of its nodes are held.
     pub(super) fn follow(&self, event: &FaultEvent) {
-        if event.step == FaultStep::Heal
-            && event
-                .kind
-                .parse()
-                .is_ok_and(|kind: Kind| health::PASSING.contains(&kind))
-        {
-            let nodes = self.cluster.nodes().iter();
-            for node in nodes.filter(|node| event.nodes.contains(&node.name)) {
-                self.mark(node);
+        let nodes = self.cluster.nodes().iter();
+        for node in nodes.filter(|node| event.nodes.contains(&node.name)) {
+            match (event.step, event.kind.parse()) {
+                (FaultStep::Heal, Ok(kind)) if health::PASSING.contains(&kind) => {
+                    _ = self.mark(node)
+                }
+                // The kernel's record does not outlive the node.
+                (FaultStep::Plan, Ok(Kind::Power)) if event.ok => self.count_dead(node, false),
+                (FaultStep::Verify, Ok(Kind::Terminate)) if event.ok => {
+                    self.has_stopped(node, event.time)
+                }
+                _ => {}
             }
         }
     }
@@ -186,6 +217,7 @@ impl Watch {
                     let watch = watch.clone();
                     let look = move || {
                         let (life, took) = (injector.look_at(&node), began.elapsed());
+                        watch.count_dead(&node, false);
                         if life == Life::Alive {
                             watch.mark(&node);
                         }

@@ -36,14 +36,14 @@ use super::{
 };
 use crate::{
     args::{HuntArgs, OnUnknown},
-    campaign::Shard,
+    campaign::{Ended, Shard},
     config::Layers,
     execute::{random, seed_text},
     output::terminal::Terminal,
     process::{idle::Idle, signals::Signals},
     publish::{baseline, ci::Ci, index},
     registry,
-    repeat::{launch, outcome::Outcome, shrink::discard},
+    repeat::{launch, outcome::Outcome, replay::Replay, shrink::discard},
 };
 
 /// The name of the folder in which the runs of hunts are, in place of the names of their faults.
@@ -109,6 +109,8 @@ struct State {
     /// The number of earlier bugs that jobs have begun to try, and of those that they are trying now.
     retried: usize,
     retrying: usize,
+    /// The runs of the crashes while workloads were tried out, until they are counted.
+    tried_out: Vec<String>,
     /// The error that ends the hunt.
     failure: Option<Failure>,
     /// Whether a run has met a bug in schism.
@@ -169,7 +171,9 @@ impl<'a> Drive<'a> {
         if let Some(stopped) = signals.failure("stopped before the first cluster") {
             return Err(stopped);
         }
-        swarm.learn(survey?)?;
+        let mut survey = survey?;
+        let tried_out = std::mem::take(&mut survey.crashed);
+        swarm.learn(survey)?;
         if terms.args.replication && !swarm.can_replicate() {
             return Err(Failure::usage(
                 "--replication needs --lab 3 or more, and chooses the faults and the schedule itself",
@@ -223,6 +227,7 @@ impl<'a> Drive<'a> {
             closing: None,
             retried: 0,
             retrying: 0,
+            tried_out,
             failure: None,
             own_bug: false,
         };
@@ -254,13 +259,32 @@ impl<'a> Drive<'a> {
 
     /// Does the next piece of work. Returns false if there is none.
     fn turn(&self, job: usize) -> Result<bool, Failure> {
-        if self.retry(job)? {
+        if self.count_tried_out(job)? || self.retry(job)? {
             return Ok(true);
         }
         match self.next()? {
             Some(plan) => self.search(job, &plan).map(|()| true),
             None => self.shrink(job),
         }
+    }
+
+    /// Counts a crash that came while workloads were tried out. Returns false if none is left.
+    fn count_tried_out(&self, job: usize) -> Result<bool, Failure> {
+        let Some(run) = self.state().tried_out.pop() else {
+            return Ok(false);
+        };
+        let replay = Replay::of(&run, None, &self.aside())?;
+        let what = format!("trying out {}", replay.config()?.workload.0);
+        let ended = Ended {
+            run: Some(run),
+            exit: Exit::Fail.code(),
+            ..Ended::default()
+        };
+        let outcome = Outcome::of(ended, &self.store)?;
+        for task in self.count(&Plan::again(&replay, what)?, 0.0, &outcome, true)? {
+            self.confirm(job, task)?;
+        }
+        Ok(true)
     }
 
     /// Waits until the machine has room for one more job, and counts it.

@@ -148,8 +148,42 @@ fn a_library_that_waits_for_a_restart_is_told_the_excuse_that_fits() {
     root::assert_nothing_left(shell.path());
 }
 
+#[test]
+#[ignore = "needs python3"]
+fn without_a_lab_an_exclusive_library_is_opened_once_and_its_exit_in_a_call_is_a_crash() {
+    let shell = Shell::new();
+    shell.write("lib.py", &LOCKING.replace("os.abort()", "os._exit(101)"));
+    let adapter = "adapter: lib\nexclusive: true\nstdio: python3 lib.py {data}";
+    let line = "run lib.yaml --time 2s --rate 200/s --concurrency 3";
+    let read = |file| std::fs::read_to_string(shell.path().join("runs/latest").join(file)).unwrap();
+    shell.write("lib.yaml", adapter);
+    run(&shell, line).code(0);
+    assert!(!read("adapter/n1.log").contains("Error"));
+    shell.write("lib.yaml", &format!("{adapter} exit"));
+    run(&shell, line).code(1);
+    assert!(read("health.jsonl").contains(r#""ending":"101""#));
+}
+
 mod nightly {
     use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and Redis"]
+    fn a_crash_while_workloads_are_tried_out_fails_the_test_and_is_a_bug_of_the_hunt() {
+        let (_alone, shell) = (root::alone(&["redis-server"]), Shell::new());
+        // The hunt's own runs have another workload, and never meet the crash.
+        let start = "(until redis-cli info commandstats | grep -q sadd; do sleep 0.1; done; kill -SEGV $$) & exec redis-server --protected-mode no";
+        shell.write(
+            "mine.yaml",
+            &format!("adapter: mine\nclient: redis\nlaunch:\n  command: sh -c '{start}'"),
+        );
+        run(&shell, "adapter test mine.yaml --lab 1")
+            .code(1)
+            .says("SIGSEGV");
+        run(&shell, "hunt mine.yaml --lab 1 --workload register --faults none --budget 10s --time 2s --tries 0 --jobs 1 --json")
+            .code(1)
+            .says(r#""codes":["crashed"]"#);
+    }
 
     #[test]
     #[ignore = "needs root, sshd, nft and /dev/fuse"]

@@ -181,9 +181,82 @@ fn a_node_must_take_writes_again_and_is_restarted_first_if_it_stopped_by_design(
     root::assert_nothing_left(shell.path());
 }
 
+/// Runs a correct server behind a script. Returns the exits that only the kernel has shown, each as its status and whether it came at a stop.
+fn hidden(script: &str, config: &str, code: i32) -> Vec<String> {
+    let shell = Shell::new();
+    write_adapter(&shell, "none");
+    wrap(&shell, &format!("ulimit -c 0; {script}"));
+    shell.write(
+        "schism.yaml",
+        &format!("{{ target: flawed.yaml, {config} }}"),
+    );
+    shell
+        .judged(&["run", "--lab", "1", "--rate", "100/s"])
+        .code(code);
+    assert_eq!(
+        findings(&shell),
+        Vec::from_iter((code == 1).then_some("crashed"))
+    );
+    let health = read(&shell, "health.jsonl");
+    let lines = health
+        .lines()
+        .map(|it| serde_json::from_str::<Value>(it).expect("JSON"));
+    let hidden = lines.filter(|it| it["type"] == "hidden");
+    hidden
+        .map(|it| {
+            format!(
+                "{} {}",
+                it["exit"]["ending"].as_str().expect("a status"),
+                it["at_stop"]
+            )
+        })
+        .collect()
+}
+
+const CALM: &str = "faults: none, run: { time: 2s }";
+const WORKER_DIES: &str = "sleep 9 & kill -SEGV $!; wait";
+const DIES_AT_STOP: &str = r#""$@" & trap "kill $!; kill -ABRT $$" TERM; wait"#;
+
+#[test]
+#[ignore = "needs root, sshd, nft and python3"]
+fn a_worker_and_the_last_stop_can_crash_but_not_by_the_signals_of_ordinary_work() {
+    let _alone = root::alone(&["/usr/bin/python3"]);
+    assert_eq!(hidden(WORKER_DIES, CALM, 1), ["139 false"]);
+    let ordinary = "yes | head -n 1; ls /nowhere; sleep 9 & kill -9 $!; wait";
+    assert_eq!(
+        hidden(&format!("{ordinary}; {DIES_AT_STOP}"), CALM, 1),
+        ["134 true"]
+    );
+}
+
 mod nightly {
 
     use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
+    fn hidden_crashes_are_seen_within_faults_and_on_crash_states() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let at_start = |number, script| {
+            format!("echo >>/var/lib/n; if [ $(wc -l </var/lib/n) = {number} ]; then {script}; fi")
+        };
+        let fault = |kind| scripted(&format!("{{ at: 1s, inject: {kind}, for: 1s }}"));
+        assert_eq!(
+            hidden(&at_start(1, DIES_AT_STOP), &fault("rolling-restart"), 1),
+            ["134 true"]
+        );
+        assert_eq!(
+            hidden(&at_start(2, WORKER_DIES), &fault("power"), 1),
+            ["139 false"]
+        );
+        let crashes = "faults: kill, run: { time: 10m }, schedule: { crashes: { record: 500ms, rounds: 1, labs: 1 } }";
+        assert_eq!(hidden(&at_start(3, WORKER_DIES), crashes, 1), ["139 false"]);
+        assert_eq!(
+            hidden("(echo panicked at a.rs; exit 101)", CALM, 1),
+            ["101 false"]
+        );
+        assert_eq!(hidden("(exit 101)", CALM, 0), [""; 0]);
+    }
 
     #[test]
     #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]

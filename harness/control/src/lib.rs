@@ -6,6 +6,7 @@ mod capability;
 mod command;
 mod container;
 mod daemon;
+pub mod exits;
 mod health;
 mod local;
 mod node;

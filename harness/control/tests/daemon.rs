@@ -225,3 +225,24 @@ fn a_daemon_that_was_asked_to_end_in_vain_is_replaced_by_the_next_start() {
     run(&daemon.kill());
     assert!(!second.starts_with(&first), "{second}");
 }
+
+#[test]
+fn only_a_crash_at_a_stop_leaves_its_status_in_the_pid_file() {
+    for (end, status) in [("kill -SEGV $$", Some("139")), ("exit 1", None)] {
+        let dir = tempfile::tempdir().unwrap();
+        let script =
+            format!("ulimit -c 0; trap '{end}' TERM; echo ready; while :; do sleep 0.05; done");
+        let daemon = sleeper(dir.path(), &["sh", "-c", &script]);
+        assert_eq!(run(&daemon.start()).0, 0);
+        assert!((0..600).any(|_| {
+            std::thread::sleep(std::time::Duration::from_millis(50));
+            std::fs::read_to_string(&daemon.log)
+                .unwrap()
+                .contains("ready")
+        }));
+        assert_eq!(run(&daemon.terminate()).0, 0);
+        let notes = std::fs::read_to_string(&daemon.pid_file).unwrap_or_default();
+        assert_eq!(notes.lines().last(), status);
+        assert_eq!(run(&daemon.ending()).1, schism_control::STOPPED);
+    }
+}

@@ -28,6 +28,7 @@
 //!
 //! Sources: pid_namespaces(7), mount_namespaces(7), pivot_root(2), the kernel's `Documentation/filesystems/overlayfs.rst`.
 
+mod accounting;
 mod config;
 mod creation;
 mod error;

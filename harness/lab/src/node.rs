@@ -24,7 +24,7 @@ use rustix::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    LabError,
+    LabError, accounting,
     config::{MAX_NODES, node_name},
     launch::{self, SELF, Step, ourselves},
     network::{self, ip},
@@ -114,6 +114,7 @@ fn run(dir: &RunDir, number: u8) -> Result<(), LabError> {
     let config = dir.charter()?.config;
     let kit = Kit::read(dir)?;
     root::assemble(dir, &config, &node_name(number), &kit)?;
+    accounting::begin();
     privileges::raise_limits().map_err(LabError::io("raising", "limits"))?;
     privileges::give_up().map_err(LabError::io("dropping", "capabilities"))?;
 

@@ -47,7 +47,7 @@ pub(super) const GROUPS: [Group; 15] = [
             ),
             (
                 "exclusive",
-                "For a library, whose `stdio` has `{data}`: whether all clients of a lab's node share one instance of the program.",
+                "For a library, whose `stdio` has `{data}`: whether all clients share one instance of the program.",
             ),
             (
                 "client",

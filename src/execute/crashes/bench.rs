@@ -261,6 +261,11 @@ impl Residents {
         Ok(each?.into_iter().flatten().collect())
     }
 
+    /// Returns whether a process of any node may have crashed on this state.
+    pub(super) fn have_deaths(&mut self) -> Result<bool, Failure> {
+        Ok(self.each(|it| it.link.has_deaths())?.contains(&true))
+    }
+
     /// Waits until the servers listen, and then until `check` accepts them, but no longer than `within`.
     pub(super) fn await_start(
         &mut self,

@@ -17,7 +17,7 @@ use history::{
     fault::{FaultEvent, FaultSpan},
 };
 use kit::{Lacks, Service};
-use nemesis::{Capabilities, Circumstance, DeadMan, Injector, Kind, Ledger, ProcessExit};
+use nemesis::{Circumstance, Injector, Kind, ProcessExit};
 use reports::{Conclusion, RunMeta, VerdictFile, Window};
 use runner::{
     Counters, RunClock, blocking,
@@ -165,29 +165,11 @@ impl Log {
         let dir = bench
             .store
             .create("crash", "state", now, &run_suffix(now, random()?))?;
-        let (cluster, system, clock) = (
-            bench.cluster.clone(),
-            Arc::clone(service.system()),
-            RunClock::since(zero),
-        );
         let watch = stage::watch(
             plan.config,
             service,
-            (&dir, &cluster, clock),
+            (&dir, &bench.cluster, RunClock::since(zero)),
             &Arc::new(plan.ui.muted()),
-        );
-        // The injector only looks at processes and starts them, so there is nothing to undo.
-        let ledger = Ledger::open(&bench.store.root().join(record::LEDGER))
-            .map_err(|e| Failure::infrastructure(e.to_string()))?;
-        let (time, nobody) = (Arc::new(move || clock.now()), Arc::new(|_: &FaultEvent| {}));
-        let injector = Injector::new(
-            cluster,
-            system,
-            Capabilities::default(),
-            ledger,
-            DeadMan::none(),
-            time,
-            nobody,
         );
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -201,7 +183,7 @@ impl Log {
             runtime: runtime
                 .map_err(|e| Failure::infrastructure(format!("cannot start threads: {e}")))?,
             settle: stage::settle(plan.config, service),
-            injector: Arc::new(watch.listen(injector, None)),
+            injector: Arc::new(watch.without_faults(bench.store.root())?),
             written: 0,
             watch,
         })
@@ -278,13 +260,14 @@ impl Log {
             .nodes()
             .iter()
             .for_each(|node| _ = self.injector.look_at(node));
+        self.watch.count_all_dead();
     }
 
     /// Notes that processes have ended after the time `alive`. Returns the shape of their last words.
     pub(super) fn ended(&self, all: &[(Node, String)], alive: Nanos, when: When) -> String {
         let note = |(node, ending): &(Node, String)| {
             let (seen, said) = (self.watch.clock.now(), self.watch.last_words(&node.name));
-            let shape = signature::shape(said.cause().unwrap_or_default()) + ending;
+            let shape = signature::shape(said.reason().unwrap_or_default()) + ending;
             let exit = ProcessExit {
                 node: node.name.clone(),
                 alive,
@@ -659,7 +642,10 @@ impl Trial<'_> {
             true => {
                 _ = self
                     .log
-                    .ended(&bench.residents.ended()?, ready, When::Running)
+                    .ended(&bench.residents.ended()?, ready, When::Running);
+                if bench.residents.have_deaths()? {
+                    self.log.watch.count_all_dead();
+                }
             }
             false => self.log.look(bench),
         }

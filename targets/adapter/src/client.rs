@@ -149,6 +149,8 @@ impl AdapterTarget {
         }
         let opening = Opening {
             words: &words,
+            is_library: self.file.is_library(),
+            is_exclusive: self.file.is_exclusive(),
             directory: is_here.then_some(&self.file.dir),
             node: &node.name,
             address: self.addresses.get(&node.name).ok_or("no such node")?,

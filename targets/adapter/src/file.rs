@@ -76,6 +76,7 @@ struct Written {
     options: Options,
     calls: Calls,
     is_library: bool,
+    is_exclusive: bool,
     promises: BTreeMap<String, String>,
     settings: BTreeMap<String, String>,
     software: Option<&'static Software>,
@@ -328,6 +329,7 @@ impl AdapterFile {
             options: said.options,
             calls,
             is_library,
+            is_exclusive: said.exclusive,
             promises: said.promises,
             settings: release::settings(said.settings).map_err(|why| format!("settings: {why}"))?,
             software,
@@ -368,6 +370,11 @@ impl AdapterFile {
     /// Returns whether the database is a library, whose program opens the data itself.
     pub fn is_library(&self) -> bool {
         self.written.is_library
+    }
+
+    /// Returns whether only one instance of a library's program may open the data.
+    pub(crate) fn is_exclusive(&self) -> bool {
+        self.written.is_exclusive
     }
 
     /// Returns the adapter for nodes that schism starts. The program of a library then runs there.

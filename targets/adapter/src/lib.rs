@@ -46,7 +46,7 @@ pub use errors::ERROR_CLASSES;
 pub use file::{AdapterFile, BadAdapter, Means, Words};
 pub use launch::Launch;
 pub use launched::Launched;
-pub use library::node_main;
+pub use library::{library_ends, node_main};
 pub use ops::{Ops, Request, example};
 pub use options::Declared;
 pub use rules::{Outcomes, Symptom, Verdict};

@@ -1,14 +1,23 @@
 //! Gives a storage library a server. If `stdio` has the placeholder `{data}`, the program runs on the node of a lab, behind
 //! `schism node stdio ADDRESS each|one PROGRAM…`. That passes on the lines of the protocol, and is the process that faults strike.
+//! Without a lab, the clients of an `exclusive` library share its program in the same way, within this process.
 
 use std::{
+    collections::BTreeMap,
     ffi::OsString,
-    io::{self, BufRead, BufReader, Write as _},
-    net::{TcpListener, TcpStream},
-    os::unix::process::ExitStatusExt as _,
+    fs::File,
+    io::{self, BufRead, BufReader, Read, Write},
+    net::TcpListener,
+    os::{
+        fd::OwnedFd,
+        unix::{
+            net::UnixStream,
+            process::{CommandExt as _, ExitStatusExt as _},
+        },
+    },
     path::{Path, PathBuf},
-    process::{ChildStdin, ChildStdout, Command, ExitCode, Stdio},
-    sync::{Mutex, PoisonError},
+    process::{Child, ChildStdin, ChildStdout, Command, ExitCode, ExitStatus, Stdio},
+    sync::{Arc, Mutex, PoisonError},
     thread::JoinHandle,
 };
 
@@ -67,17 +76,40 @@ pub fn node_main(args: &[OsString]) -> ExitCode {
     };
     let listener =
         TcpListener::bind(&*address.to_string_lossy()).unwrap_or_else(|e| end(&e.to_string(), 1));
+    let (program, args, name) = (
+        program.clone(),
+        args.to_vec(),
+        program.to_string_lossy().into_owned(),
+    );
+    let program = &Program {
+        spawn: Box::new(move || {
+            piped(Command::new(&program).args(&args)).inspect_err(|e| {
+                _ = writeln!(
+                    io::stderr(),
+                    "schism: cannot start {}: {e}",
+                    program.display()
+                )
+            })
+        }),
+        // This server ends in the same way, so that the run sees the crash.
+        crashed: Arc::new(move |status| match control::exits::is_crash(status) {
+            true => end(
+                &format!("{name} died of the signal {}", status - 128),
+                status,
+            ),
+            false => std::process::exit(status),
+        }),
+    };
     let shared = &Mutex::new(None);
     std::thread::scope(|scope| {
         for client in listener.incoming().flatten() {
             scope.spawn(move || {
                 let own = Mutex::new(None);
                 // The client learns of an error by the end of its connection.
-                let _ = serve(
-                    &client,
-                    if how == ONE { shared } else { &own },
-                    (program, args),
-                );
+                let slot = if how == ONE { shared } else { &own };
+                let _ = client
+                    .set_nodelay(true)
+                    .and_then(|()| serve(&client, slot, program));
             });
         }
     });
@@ -89,29 +121,94 @@ fn end(why: &str, status: i32) -> ! {
     std::process::exit(status)
 }
 
+/// Connects to the one instance on this machine of the program with these words. It ends with this process, which has its input.
+pub(crate) fn share(
+    words: &[String],
+    directory: &Path,
+    (complaints, node): (&Path, &str),
+) -> io::Result<OwnedFd> {
+    static ALL: Mutex<BTreeMap<Vec<String>, Arc<Slot>>> = Mutex::new(BTreeMap::new());
+    let mut all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
+    let slot = Arc::clone(all.entry(words.to_vec()).or_default());
+    let (words, directory, ends) = (
+        words.to_vec(),
+        directory.to_owned(),
+        library_ends(complaints, node),
+    );
+    let (complaints, node) = (complaints.to_owned(), node.to_owned());
+    let program = Program {
+        spawn: Box::new(move || {
+            let mut command = Command::new(&words[0]);
+            command
+                .args(&words[1..])
+                .current_dir(&directory)
+                .process_group(0);
+            piped(command.stderr(crate::stdio::kept(&complaints, &node)?))
+        }),
+        crashed: Arc::new(move |status| note_end(&ends, status)),
+    };
+    let (ours, theirs) = UnixStream::pair()?;
+    std::thread::Builder::new().spawn(move || serve(&ours, &slot, &program))?;
+    Ok(theirs.into())
+}
+
+/// Returns the file that has a line with the exit status of each crash of a library's program on this machine. `complaints` is the
+/// directory of its error output.
+pub fn library_ends(complaints: &Path, node: &str) -> PathBuf {
+    complaints.join("ends").join(node)
+}
+
+/// Adds a line to that file. If the disk is full, the history cannot be written either, and the run says so.
+pub(crate) fn note_end(ends: &Path, status: i32) {
+    let _ = ends.parent().map(std::fs::create_dir_all);
+    let file = File::options().append(true).create(true).open(ends);
+    let _ = file.and_then(|mut it| it.write_all(format!("{status}\n").as_bytes()));
+}
+
+/// Returns an exit status as a shell has it, unless the program has ended well or by somebody's order.
+pub(crate) fn abnormal(status: ExitStatus) -> Option<i32> {
+    match status.signal() {
+        Some(signal) => Some(128 + signal).filter(|it| control::exits::is_crash(*it)),
+        None => status.code().filter(|it| *it != 0),
+    }
+}
+
+fn piped(command: &mut Command) -> io::Result<Child> {
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()
+}
+
+/// How a program is started, and who gets the exit status of its crash.
+struct Program {
+    spawn: Box<dyn Fn() -> io::Result<Child> + Send + Sync>,
+    crashed: Arc<dyn Fn(i32) + Send + Sync>,
+}
+
+type Slot = Mutex<Option<Instance>>;
+
 /// Serves one client. A shared program gets one call at a time, and only the first client's greeting.
-fn serve(
-    mut client: &TcpStream,
-    slot: &Mutex<Option<Instance>>,
-    words: (&OsString, &[OsString]),
-) -> io::Result<()> {
-    client.set_nodelay(true)?;
+fn serve(mut client: impl Read + Write + Copy, slot: &Slot, program: &Program) -> io::Result<()> {
     for line in BufReader::new(client).lines() {
         let message: Value = serde_json::from_str(&line?)?;
         let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
         let (instance, answer) = match (slot.take(), message.get("hello")) {
             (None, None) => return Ok(()),
-            (Some(mut it), None) => it
-                .ask(&message, |it| it["id"] == message["id"])
-                .map(|answer| (it, answer))?,
+            (Some(mut it), None) => match it.ask(&message, |it| it["id"] == message["id"]) {
+                Ok(answer) => (it, answer),
+                Err(error) => {
+                    it.close(program, true);
+                    return Err(error);
+                }
+            },
             (known, Some(hello)) => {
                 let purpose = [hello["workload"].clone(), hello["space"].clone()];
                 let mut it = match known {
                     Some(it) if it.purpose == purpose && !it.ended.is_finished() => it,
                     other => {
-                        // It may hold a lock until it has ended.
-                        let _ = other.map(|it| it.ended).map(JoinHandle::join);
-                        Instance::start(words, purpose)?
+                        if let Some(it) = other {
+                            let has_ended = it.ended.is_finished();
+                            it.close(program, has_ended);
+                        }
+                        Instance::start(program, purpose)?
                     }
                 };
                 if it.ready.is_empty() {
@@ -135,43 +232,26 @@ struct Instance {
     /// The workload and the space that it was told, and its answer.
     purpose: [Value; 2],
     ready: Vec<u8>,
-    ended: JoinHandle<()>,
+    /// Returns a failing exit status. A signal is reported at once.
+    ended: JoinHandle<Option<i32>>,
 }
 
 impl Instance {
-    /// Starts the program. If it crashes, this server ends in the same way, so that the run sees the crash.
-    fn start((program, args): (&OsString, &[OsString]), purpose: [Value; 2]) -> io::Result<Self> {
-        let name = program.to_string_lossy().into_owned();
-        let spawned = Command::new(program)
-            .args(args)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn();
-        let mut child = spawned
-            .inspect_err(|e| _ = writeln!(io::stderr(), "schism: cannot start {name}: {e}"))?;
+    fn start(program: &Program, purpose: [Value; 2]) -> io::Result<Self> {
+        let mut child = (program.spawn)()?;
         let (to, from) = child
             .stdin
             .take()
             .zip(child.stdout.take())
             .expect("both are piped");
+        let crashed = Arc::clone(&program.crashed);
         let ended = std::thread::spawn(move || {
-            use rustix::process::Signal;
-            let crashes = [
-                Signal::ABORT,
-                Signal::BUS,
-                Signal::FPE,
-                Signal::ILL,
-                Signal::SEGV,
-            ]
-            .map(Signal::as_raw);
-            if let Some(signal) = child
-                .wait()
-                .ok()
-                .and_then(|it| it.signal())
-                .filter(|it| crashes.contains(it))
-            {
-                end(&format!("{name} died of the signal {signal}"), 128 + signal);
+            let status = child.wait().ok()?;
+            if status.signal().is_some() {
+                crashed(abnormal(status)?);
+                return None;
             }
+            abnormal(status)
         });
         Ok(Self {
             to,
@@ -180,6 +260,15 @@ impl Instance {
             ready: Vec::new(),
             ended,
         })
+    }
+
+    /// Closes the input, and waits for the end, because the program may hold a lock until then. A failing exit status is a crash if the
+    /// program `was_needed`.
+    fn close(self, program: &Program, was_needed: bool) {
+        drop(self.to);
+        if let (Ok(Some(status)), true) = (self.ended.join(), was_needed) {
+            (program.crashed)(status);
+        }
     }
 
     /// Sends a message, and returns all lines up to its answer.

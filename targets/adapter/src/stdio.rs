@@ -30,7 +30,13 @@
 //! show to the user. If the program exits or misses a deadline, the outcome of its call is `info`, and the program is started
 //! again for the next call.
 
-use std::{fs, io, path::Path, process::Stdio, time::Duration};
+use std::{
+    fs, io,
+    os::fd::OwnedFd,
+    path::{Path, PathBuf},
+    process::Stdio,
+    time::Duration,
+};
 
 use history::{Outcome, Reason};
 use kit::ErrorClass;
@@ -47,7 +53,7 @@ use crate::{
     Address,
     call::{Asked, Call},
     errors::{CAS_MISMATCH, ENDED, FAIL, INFO},
-    garbage,
+    garbage, library,
     spoken::Spoken,
 };
 
@@ -65,6 +71,8 @@ const KEPT: usize = 20;
 /// The settings with which a program is started.
 pub(crate) struct Opening<'a> {
     pub(crate) words: &'a [String],
+    pub(crate) is_library: bool,
+    pub(crate) is_exclusive: bool,
     /// The working directory, or `None` if the program runs on the node, at `address`.
     pub(crate) directory: Option<&'a Path>,
     pub(crate) node: &'a str,
@@ -84,6 +92,8 @@ pub(crate) struct Opening<'a> {
 #[derive(Debug)]
 pub struct StdioClient {
     child: Option<Child>,
+    /// Where the crash of a library is noted.
+    ends: Option<PathBuf>,
     to: ChildStdin,
     from: BufReader<ChildStdout>,
     version: Version,
@@ -133,6 +143,8 @@ impl StdioClient {
     pub(crate) async fn open(opening: Opening<'_>) -> Result<Self, String> {
         let Opening {
             words,
+            is_library,
+            is_exclusive,
             directory,
             node,
             address,
@@ -144,8 +156,14 @@ impl StdioClient {
             complaints,
         } = opening;
         let (program, args) = words.split_first().ok_or("the command is empty")?;
-        let (child, to, from) = match directory {
-            Some(directory) => {
+        let (child, to, from) = match (directory, complaints) {
+            // A program whose errors are not kept is only asked a question, and has a folder of its own.
+            (Some(directory), Some(complaints)) if is_exclusive => {
+                let shared = library::share(words, directory, (complaints, node));
+                let (to, from) = shared.and_then(halves).map_err(|e| e.to_string())?;
+                (None, to, from)
+            }
+            (Some(directory), _) => {
                 let mut child = Command::new(program)
                     .args(args)
                     .current_dir(directory)
@@ -165,7 +183,7 @@ impl StdioClient {
                 let from = child.stdout.take().expect("stdout is piped");
                 (Some(child), to, from)
             }
-            None => on_node(address)
+            (None, _) => on_node(address)
                 .await
                 .map(|(to, from)| (None, to, from))
                 .map_err(|e| e.to_string())?,
@@ -173,6 +191,9 @@ impl StdioClient {
         let from = BufReader::new(from);
         let mut client = Self {
             child,
+            ends: complaints
+                .filter(|_| is_library)
+                .map(|it| library::library_ends(it, node)),
             to,
             from,
             version: Version::One,
@@ -430,6 +451,12 @@ impl StdioClient {
             Ok(()) => self.reply().await,
             Err(e) => Err(format!("the program no longer reads its input: {e}")),
         };
+        if let (Err(_), Some(child), Some(ends)) = (&reply, &mut self.child, &self.ends)
+            && let Ok(Ok(status)) = timeout(Duration::from_secs(1), child.wait()).await
+            && let Some(status) = library::abnormal(status)
+        {
+            library::note_end(ends, status);
+        }
         (told, reply)
     }
 
@@ -498,7 +525,10 @@ impl Drop for StdioClient {
 async fn on_node(at: &Address) -> io::Result<(ChildStdin, ChildStdout)> {
     let stream = tokio::net::TcpStream::connect((at.host.as_str(), at.port)).await?;
     stream.set_nodelay(true)?;
-    let both = std::os::fd::OwnedFd::from(stream.into_std()?);
+    halves(stream.into_std()?.into())
+}
+
+fn halves(both: OwnedFd) -> io::Result<(ChildStdin, ChildStdout)> {
     Ok((
         ChildStdin::from_std(both.try_clone()?.into())?,
         ChildStdout::from_std(both.into())?,
@@ -507,7 +537,7 @@ async fn on_node(at: &Address) -> io::Result<(ChildStdin, ChildStdout)> {
 
 /// Opens the file `NODE.log` in `directory`, for the program's standard error. All instances of the program that call this node
 /// append to the same file.
-fn kept(directory: &Path, node: &str) -> io::Result<Stdio> {
+pub(crate) fn kept(directory: &Path, node: &str) -> io::Result<Stdio> {
     fs::create_dir_all(directory)?;
     let path = directory.join(format!("{node}.log"));
     files::secrets::stream_into(fs::File::options().append(true).create(true).open(path)?)

@@ -28,6 +28,9 @@ const DYING: Timespec = Timespec {
 /// The time that a process may take to stop.
 const STOPPING: Duration = Duration::from_secs(2);
 
+/// The longest time for which a start waits for the threads of a killed process.
+const LINGERING: Duration = Duration::from_secs(5);
+
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(super) enum Deed {
     Look,
@@ -92,6 +95,15 @@ pub(crate) fn end(family: &Family, pid_file: &str) -> io::Result<()> {
     }
 }
 
+/// Returns whether a process has ended, but still has its port and its locks, because one of its threads waits for a disk.
+fn is_any_dying() -> bool {
+    let mut all = fs::read_dir("/proc").into_iter().flatten().flatten();
+    all.any(|it| {
+        ProcStat::read(it.file_name().display()).is_ok_and(|it| it.has_ended())
+            && fs::read_dir(it.path().join("task")).is_ok_and(|threads| threads.count() > 1)
+    })
+}
+
 /// Starts the daemon `program` with a command. Its exit status is appended to the pid file, and sent to the returned channel.
 pub(crate) fn spawn(
     command: &mut Command,
@@ -107,6 +119,7 @@ pub(crate) fn spawn(
         .stdout(log.try_clone()?)
         .stderr(log)
         .spawn()?;
+    control::exits::note_start(child.id(), pid_file);
     fs::write(
         pid_file,
         format!("{} {}\n", child.id(), ProcStat::read(child.id())?.started),
@@ -202,6 +215,10 @@ impl Place {
             return Ok(());
         }
         end(&self.family(Signal::STOP)?, &self.pid_file)?;
+        let began = Instant::now();
+        while is_any_dying() && began.elapsed() < LINGERING {
+            std::thread::sleep(Duration::from_millis(2));
+        }
         let mut command = Command::new("setsid");
         command
             .arg("nohup")

@@ -11,6 +11,12 @@ find && ! grep -qx stopped "$pid_file" && exit 0
 # and stops them, and `end` kills them.
 family STOP
 end
+# A killed process keeps its port and its locks while one of its threads waits for a disk. It is then a zombie with several threads. In a
+# lab, it can only be ours.
+n=0
+while [ -f /dev/schism-exits ] && [ $((n += 1)) -le 50 ] && grep -qsE '\) Z( [^ ]+){16} ([2-9]|[0-9]{2,}) ' /proc/[0-9]*/stat; do
+  sleep 0.1
+done
 echo "=== schism starts $1" >>"$log" || exit 1
 if [ -e "$environment" ]; then
   while IFS= read -r line; do
@@ -21,14 +27,17 @@ fi
 # Only a parent learns how a process ends, so a small shell starts the daemon and waits for it. This shell has its own session and
 # does not hold the log, so it is not part of the daemon's family. It appends the exit status to the pid file through a descriptor,
 # so it cannot create the file again after a kill has removed it. The kernel's count of kills for lack of memory tells these kills
-# from other SIGKILLs.
+# from other SIGKILLs. ../exits/mod.rs explains /dev/schism-exits.
 rm -f "$pid_file" "$pid_file.new"
 # shellcheck disable=SC2016
 setsid sh -c '
   starved() { grep "^oom_kill " /proc/vmstat; }
   before=$(starved) file=$1 log=$2
   shift 2
-  setsid nohup "$@" >>"$log" 2>&1 8>>"$log" &
+  {
+    [ -f /dev/schism-exits ] && read -r pid _ </proc/self/stat && printf "%-63.63s\n" "start $pid $file" >>/dev/schism-exits
+    exec setsid nohup "$@" >>"$log" 2>&1 8>>"$log"
+  } &
   pid=$!
   exec >>"$file.new"
   cd /

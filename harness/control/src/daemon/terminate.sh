@@ -3,6 +3,7 @@
 # the IDs of the processes that are still alive, and fails if there are none.
 stopping
 family 0
+[ -z "$leader" ] || [ ! -f /dev/schism-exits ] || printf '%-63s\n' "stop $leader" >>/dev/schism-exits
 [ -z "$leader" ] || kill -"$1" "$leader" 2>/dev/null
 leader=${leader:-none}
 n=0 alone=0 all=
@@ -20,4 +21,15 @@ while left; do
   [ $n -le 200 ] || { echo "still running ten seconds after SIG$1:$left" >&2; exit 1; }
   sleep 0.05
 done
+# The daemon's parent appends the exit status a moment after the end. If that may be a crash, the file stays until the next start or
+# kill: outside of a lab, nothing else tells of it.
+if [ "$leader" != none ] && [ ! -f /dev/schism-exits ]; then
+  for _ in 1 2 3 4 5 6 7 8 9 10; do
+    case $(tail -n 1 "$pid_file" 2>/dev/null) in
+      stopped) sleep 0.05 ;;
+      2 | 101 | 13[2-69] | 159) exit 0 ;;
+      *) break ;;
+    esac
+  done
+fi
 rm -f "$pid_file"

@@ -14,7 +14,7 @@ use super::{
 };
 
 /// The time within which a process that aborts because of an error does so after it has logged the error.
-const AT_ONCE: Duration = Duration::from_secs(2);
+pub(super) const AT_ONCE: Duration = Duration::from_secs(2);
 /// The kinds of fault that make calls of a process fail while they last, and leave nothing behind.
 pub const PASSING: [Kind; 5] = [
     Kind::Disk,
@@ -142,6 +142,11 @@ impl<'a> Trouble<'a> {
 }
 
 impl Ended {
+    /// Returns whether the process died of a mistake in its code.
+    pub(super) fn is_blunder(&self) -> bool {
+        Trouble::of(Excused::Exit, self).is_blunder()
+    }
+
     /// Returns whether the process chose to end: by no signal and no mistake in its code, and with a panic only about a port or a lock.
     pub(super) fn is_orderly(&self) -> bool {
         let end = Trouble::of(Excused::Exit, self);
@@ -149,7 +154,7 @@ impl Ended {
     }
 }
 
-fn earlier(time: Nanos, by: Duration) -> Nanos {
+pub(super) fn earlier(time: Nanos, by: Duration) -> Nanos {
     Nanos(time.0.saturating_sub(by.as_nanos() as u64))
 }
 

@@ -3,7 +3,10 @@
 use checkers::health::CRASHED;
 use control::STARVED;
 
-use super::{Ended, Excuses, excuses::Why};
+use super::{
+    Ended, Excuses,
+    excuses::{AT_ONCE, Why, earlier},
+};
 
 /// The code of the warning about an orderly end at a start.
 pub const STARTED_AGAIN: &str = "started-again";
@@ -16,17 +19,53 @@ pub(super) enum Ruling {
     Starved,
     /// A port or a lock may not have been free yet. If no start works, the last one is judged.
     StartedAgain,
+    /// The server has ended or begun anew with this process, and that exit is judged.
+    PartOfAnother,
     Crash,
 }
 
 impl Excuses<'_> {
     pub(super) fn rule(&self, ended: &Ended) -> Ruling {
         match self.for_exit(ended) {
+            _ if self.is_part_of_another(ended) => Ruling::PartOfAnother,
             Some(why) => Ruling::Excused(why),
             None if ended.exit.ending == STARVED => Ruling::Starved,
             None if self.health.was_retried(ended) && ended.is_orderly() => Ruling::StartedAgain,
+            None if self.met_its_predecessor(ended) => Ruling::StartedAgain,
             None => Ruling::Crash,
         }
+    }
+
+    fn is_part_of_another(&self, ended: &Ended) -> bool {
+        let stands_for_it = |main: &Ended| {
+            main.exit.node == ended.exit.node
+                && earlier(main.exit.alive, AT_ONCE) <= ended.exit.seen
+                && ended.exit.alive <= main.exit.seen
+                && self.health.hidden(main).is_none()
+                && match self.rule(main) {
+                    Ruling::Crash => true,
+                    // A server may have a reason to give up. That is none for a bad pointer in its worker.
+                    Ruling::Excused(_) => main.is_blunder() || !ended.is_blunder(),
+                    _ => ended.is_orderly(),
+                }
+        };
+        self.health.hidden(ended).is_some_and(|it| !it.at_stop)
+            && self.health.exits.iter().any(stands_for_it)
+    }
+
+    /// Returns whether a server has given up its start because the one that a fault had ended still had the port or the lock. It may take
+    /// seconds to get that far.
+    fn met_its_predecessor(&self, ended: &Ended) -> bool {
+        let mut faults = self.faults().iter();
+        let restart = faults.find(|it| Some(it.id) == ended.exit.restarted_by);
+        let since = ended
+            .exit
+            .alive
+            .0
+            .saturating_sub(self.terms.recovers_within.0);
+        restart.is_some_and(|it| it.healed.is_none_or(|healed| healed.0 >= since))
+            && ended.is_orderly()
+            && ended.said.blames_what_is_taken()
     }
 
     /// Returns whether an exit is a finding that fails the run.

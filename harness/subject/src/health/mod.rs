@@ -8,6 +8,7 @@ mod exits;
 mod frames;
 pub mod leads;
 mod nodes;
+mod origin;
 mod recovery;
 mod replicas;
 #[cfg(test)]
@@ -26,6 +27,7 @@ pub use self::{
     data::{Changed, Data, ELSEWHERE},
     excuses::{Excuses, PASSING},
     exits::STARTED_AGAIN,
+    origin::Origin,
     replicas::{differing, is_settled, lags},
     words::{LastWords, Written},
 };
@@ -257,9 +259,39 @@ pub enum Remark {
         /// Their names.
         nodes: Vec<String>,
     },
+    /// More about an exit that no look at the server's main process shows.
+    Hidden(Hidden),
+    /// The kernel of a node does not tell schism how processes end.
+    OnlyMainProcess {
+        /// The node.
+        node: String,
+    },
     /// Any other line.
     #[serde(other)]
     Other,
+}
+
+/// The end of a worker, or an end during a stop.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Hidden {
+    /// The exit, as its [`Entry`] has it.
+    pub exit: ProcessExit,
+    /// The name of the process, unless it is the main one.
+    pub worker: Option<String>,
+    /// Whether the server had been asked to end.
+    pub at_stop: bool,
+}
+
+impl Hidden {
+    /// Describes an exit.
+    pub fn new(exit: ProcessExit, worker: Option<String>, at_stop: bool) -> Self {
+        Self {
+            exit,
+            worker,
+            at_stop,
+        }
+    }
 }
 
 /// The circumstances in which an episode has demanded progress in vain.
@@ -291,6 +323,8 @@ pub struct Health {
     /// The circumstances of a standstill.
     pub stalled: Stalled,
     retried: Vec<ProcessExit>,
+    hidden: Vec<Hidden>,
+    only_main_process: bool,
     untold: Option<String>,
     companions: Vec<String>,
     /// The digests before the last ones.
@@ -308,6 +342,8 @@ impl Health {
             match remark {
                 Remark::Data(data) => health.data = Some(data),
                 Remark::Retried(exit) => health.retried.push(exit),
+                Remark::Hidden(it) => health.hidden.push(it),
+                Remark::OnlyMainProcess { .. } => health.only_main_process = true,
                 Remark::Stalled(it) => health.stalled = it,
                 Remark::Untold { why } => _ = health.untold.get_or_insert(why),
                 Remark::Companions { nodes } => health.companions = nodes,
@@ -321,6 +357,15 @@ impl Health {
             }
         }
         Ok(health)
+    }
+
+    /// Returns the ends of processes, in the order in which they were recorded.
+    pub fn exits(&self) -> &[Ended] {
+        &self.exits
+    }
+
+    fn hidden(&self, ended: &Ended) -> Option<&Hidden> {
+        self.hidden.iter().find(|it| it.exit == ended.exit)
     }
 
     fn was_retried(&self, ended: &Ended) -> bool {

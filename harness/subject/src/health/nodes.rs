@@ -31,7 +31,11 @@ impl Excuses<'_> {
 /// Adds the check `nodes`, if schism could see anything of the nodes. `system` is the name of the target.
 pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
     let health = excuses.health;
-    if !excuses.terms.watched && health.recovery.is_none() && health.writes.is_none() {
+    if !excuses.terms.watched
+        && health.exits.is_empty()
+        && health.recovery.is_none()
+        && health.writes.is_none()
+    {
         return;
     }
     let mut outcome = Outcome::default();
@@ -44,6 +48,7 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
         );
     }
     let mut exits: Vec<&Ended> = health.exits.iter().collect();
+    exits.retain(|it| excuses.rule(it) != Ruling::PartOfAnother);
     if let Some(recovery) = &health.recovery {
         for node in &recovery.down {
             let series = final_series(health, &exits, node, recovery);
@@ -85,6 +90,7 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
             Ruling::Excused(why) => outcome.excuse(&ended.exit.node, "ended", why),
             Ruling::Starved => outcome.starved(ended),
             Ruling::StartedAgain => retried.push(ended),
+            Ruling::PartOfAnother => {}
             Ruling::Crash => crashes.push(ended),
         }
     }
@@ -103,7 +109,7 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
     while let Some(first) = crashes.first().copied() {
         let is_alike = |it: &mut &Ended| !excuses.terms.goes_on || first.said.is_like(&it.said);
         let alike = Vec::from_iter(crashes.extract_if(.., is_alike));
-        outcome.findings.extend(crashed(system, &alike));
+        outcome.findings.extend(crashed(health, system, &alike));
     }
     if !outcome.excused.is_empty() {
         let remedy = "nothing to do; health.jsonl in the run's folder has the details";
@@ -112,6 +118,11 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
     let evidence = Evidence {
         counts: vec![("excused exits".to_owned(), health.exits.len() as u64)],
         notes: match excuses.terms.watched {
+            true if health.only_main_process => vec![
+                "only the main process of each server was watched: the crash of a worker, or one within a restart, is seen only in a lab \
+                 whose kernel has process accounting"
+                    .to_owned(),
+            ],
             true => Vec::new(),
             false => vec![
                 "the processes of this target cannot be seen, so crashes were not looked for"
@@ -238,7 +249,8 @@ fn final_series<'a>(
     recovery: &Recovery,
 ) -> Vec<&'a Ended> {
     let mut series: Vec<&Ended> = Vec::new();
-    for ended in exits.iter().rev().filter(|ended| ended.exit.node == node) {
+    let is_main = |ended: &Ended| ended.exit.node == node && health.hidden(ended).is_none();
+    for ended in exits.iter().rev().filter(|ended| is_main(ended)) {
         let belongs = ended.exit.alive >= recovery.from
             || ended.exit.when == Circumstance::Starting && !health.was_retried(ended)
             || series
@@ -259,8 +271,8 @@ fn final_series<'a>(
 }
 
 /// Returns the finding for the first crash. The others are counted.
-fn crashed(system: &str, crashes: &[&Ended]) -> Option<Finding> {
-    let (Ended { exit, said }, others) =
+fn crashed(health: &Health, system: &str, crashes: &[&Ended]) -> Option<Finding> {
+    let (first @ Ended { exit, said }, others) =
         crashes.split_first().map(|(first, rest)| (*first, rest))?;
     let ProcessExit {
         node,
@@ -270,7 +282,16 @@ fn crashed(system: &str, crashes: &[&Ended]) -> Option<Finding> {
         when,
         ..
     } = exit;
+    let hidden = health.hidden(first);
+    let who = match hidden.and_then(|it| it.worker.as_ref()) {
+        Some(name) => format!("The process “{name}” of {system}"),
+        None => system.to_owned(),
+    };
     let did = match when {
+        _ if hidden.is_some_and(|it| it.at_stop) => format!(
+            "crashed during an orderly stop: it ended between {alive} and {seen}{}",
+            how(ending)
+        ),
         Circumstance::Running => format!(
             "ended between {alive} and {seen}{}, and no fault ended it",
             how(ending)
@@ -283,7 +304,7 @@ fn crashed(system: &str, crashes: &[&Ended]) -> Option<Finding> {
         ),
     };
     let more = also(" Later, processes also ended on", others);
-    let explanation = format!("{system} on {node} {did}.{more} {}", said.sentence());
+    let explanation = format!("{who} on {node} {did}.{more} {}", said.sentence());
     let mut found = finding(
         (CRASHED, "running"),
         format!("{node} crashed"),

@@ -7,6 +7,7 @@ use reports::NodeLog;
 
 use super::*;
 
+mod hidden;
 mod narrow;
 
 fn at(seconds: u64) -> Nanos {

@@ -6,7 +6,7 @@ use history::Nanos;
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 
-use super::frames;
+use super::{Origin, frames};
 
 /// The line with which schism marks each start of a daemon in its log.
 const START: &str = "=== schism starts";
@@ -41,6 +41,16 @@ static BLUNDER: LazyLock<Regex> = LazyLock::new(|| {
 /// Lines about a port or a lock that another process still has.
 static TAKEN: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"(?i)already in use|addrinuse|already locked|resource temporarily unavailable";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+/// Those of them that can mean nothing else.
+static SURELY_TAKEN: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"(?i)address (already )?in use|addrinuse|already locked|\block\b.*resource temporarily unavailable";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+/// Lines after which Go and MySQL exit with the status 2.
+static PANIC: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"^panic: |^fatal error: |^SIG(ABRT|BUS|FPE|ILL|SEGV): |got signal (4|6|7|8|11) ";
     Regex::new(pattern).expect("the pattern is valid")
 });
 /// Lines that may say why a process ended, the most telling kind first.
@@ -121,13 +131,18 @@ pub struct LastWords {
     /// The function that used a bad pointer. The report of such a death has the same words for every bug.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     function: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    origin: Option<Origin>,
+    /// What stands for the last words of a process that has died without any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    silent: Option<String>,
 }
 
 impl LastWords {
     /// Picks the last words from the ends of a node's logs. Only the lines since the last start count.
     pub fn of(logs: &[String]) -> Self {
         let (mut death, mut last, mut tail) = (None, None, Vec::new());
-        let (mut shortage, mut function) = (None, None);
+        let (mut shortage, mut function, mut origin) = (None, None, None);
         for log in logs {
             let life = log.rsplit_once(START).map_or(log.as_str(), |(_, life)| {
                 life.split_once('\n').map_or("", |(_, rest)| rest)
@@ -136,6 +151,7 @@ impl LastWords {
             let lines: Vec<&str> = life.lines().filter(telling).collect();
             let end = |n: usize| kept(&lines[lines.len().saturating_sub(n)..]);
             let dying = lines.iter().rposition(|line| DEATH.is_match(line));
+            origin = origin.or_else(|| Origin::of(&lines, dying));
             if let Some(at) = dying {
                 let before = &lines[at.saturating_sub(BEFORE)..at];
                 let reason = before.iter().rfind(|line| ABORT.is_match(line));
@@ -160,13 +176,61 @@ impl LastWords {
             shortage,
             written: Vec::new(),
             function,
+            origin,
+            silent: None,
         }
     }
 
     /// Picks the last words of the process before the one that runs now.
     pub fn before_restart(logs: &[String]) -> Self {
-        let earlier = |log: &String| log[..log.rfind(START).unwrap_or(log.len())].to_owned();
+        Self::before_starts(logs, 1)
+    }
+
+    /// Picks the last words of a process after which the server was started so many times.
+    pub fn before_starts(logs: &[String], starts: usize) -> Self {
+        let earlier = |log: &String| {
+            log.rsplitn(starts + 1, START)
+                .last()
+                .unwrap_or_default()
+                .to_owned()
+        };
         Self::of(&Vec::from_iter(logs.iter().map(earlier)))
+    }
+
+    /// Returns whether the log has a panic that ends a process with this exit status.
+    pub fn has_panic(&self, status: i32) -> bool {
+        self.quoted.iter().any(|line| match status {
+            2 => PANIC.is_match(line),
+            101 => line.contains("panicked at "),
+            _ => false,
+        })
+    }
+
+    /// Returns whether the process has died of writing to one that had ended. A runtime turns SIGPIPE into such a panic.
+    pub fn blames_a_pipe(&self) -> bool {
+        self.death().is_some() && self.quoted.iter().any(|line| line.contains("Broken pipe"))
+    }
+
+    /// Names a death after its process and its signal, unless the log reports it. The last lines are then about other things, and differ
+    /// each time.
+    pub fn name_if_silent(&mut self, who: &str, ending: &str) {
+        if self.death().is_none() && self.origin.is_none() {
+            self.silent = Some(format!("{who} ended{}", super::nodes::how(ending)));
+        }
+    }
+
+    /// Returns the first sign of the death, if the log has one. Records of release 0.3.0 and earlier have none.
+    pub fn origin(&self) -> Option<&Origin> {
+        self.origin.as_ref()
+    }
+
+    /// Returns the line that names the death: its assertion or first error, or else its [cause](Self::cause).
+    pub fn reason(&self) -> Option<&str> {
+        self.first_sign().or_else(|| self.cause())
+    }
+
+    fn first_sign(&self) -> Option<&str> {
+        self.origin.as_ref()?.line.as_deref()
     }
 
     /// Notes when the lines were written. `when` gets the index of one of the logs, and a distance from its end in bytes.
@@ -210,6 +274,17 @@ impl LastWords {
         self.quoted.iter().any(|line| TAKEN.is_match(line))
     }
 
+    /// Returns whether such a port or lock is the reason for the end, and not something that the server has got over.
+    pub(super) fn blames_what_is_taken(&self) -> bool {
+        let mut last = self.quoted.iter().rev().take(2);
+        let is_trouble =
+            |line| self.death().is_none() && TROUBLE.iter().any(|it| it.is_match(line));
+        self.reason().is_some_and(|line| {
+            SURELY_TAKEN.is_match(line)
+                || !is_trouble(line) && last.any(|it| SURELY_TAKEN.is_match(it))
+        })
+    }
+
     /// Returns all lines that were kept.
     pub(super) fn lines(&self) -> impl Iterator<Item = &str> {
         self.quoted.iter().chain(&self.tail).map(String::as_str)
@@ -218,6 +293,9 @@ impl LastWords {
     /// Returns the line that most likely says why the process ended: its reason to abort, else the report of its death, else the last
     /// exception, else the last error, else the last line.
     pub fn cause(&self) -> Option<&str> {
+        if let Some(name) = &self.silent {
+            return Some(name);
+        }
         let mut patterns = [&*ABORT, &*DEATH].into_iter().chain(&*TROUBLE);
         // An exception that follows a warning is part of it. Other threads may log such warnings while the process ends.
         let before = [""].into_iter().chain(self.lines());
@@ -257,6 +335,15 @@ impl LastWords {
 
     /// Returns whether two processes ended for the same reason, as far as their words tell.
     pub(super) fn is_like(&self, other: &Self) -> bool {
+        if self.silent.is_some() || other.silent.is_some() {
+            return self.silent == other.silent;
+        }
+        if let Some((one, other)) = self.origin().zip(other.origin())
+            && (one.place != other.place
+                || one.line.as_deref().map(shape) != other.line.as_deref().map(shape))
+        {
+            return false;
+        }
         match self.thrown().zip(other.thrown()) {
             Some((one, other)) => shape(one) == shape(other),
             None => {
@@ -272,7 +359,11 @@ impl LastWords {
     /// Returns a sentence that quotes the last words.
     pub fn sentence(&self) -> String {
         let is_missing = |thrown: &&str| self.quoted.iter().all(|line| line != thrown);
-        let lines = self.thrown().filter(is_missing).into_iter();
+        let lines = self
+            .first_sign()
+            .or(self.thrown())
+            .filter(is_missing)
+            .into_iter();
         let lines = lines.chain(self.quoted.iter().map(String::as_str));
         let quoted = Vec::from_iter(lines.map(|line| format!("“{line}”")));
         match quoted.is_empty() {

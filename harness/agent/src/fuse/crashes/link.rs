@@ -96,6 +96,7 @@ pub(super) enum Request {
     WriteBack,
     Traces,
     Pack(u64),
+    Deaths,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -155,6 +156,11 @@ impl Link {
     /// Waits until the server listens or has ended, but no longer than `within`. Without a time, only looks whether it has ended.
     pub fn life(&mut self, within: Duration) -> io::Result<Life> {
         self.ask(&Request::Await(within))
+    }
+
+    /// Returns whether any process of the node may have crashed since the last filling.
+    pub fn has_deaths(&mut self) -> io::Result<bool> {
+        self.ask(&Request::Deaths)
     }
 
     /// Returns the time at which the server was started, by whomever.

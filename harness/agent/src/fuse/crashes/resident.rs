@@ -113,6 +113,7 @@ impl Resident {
             Request::Start => reply(stream, self.start()),
             Request::Await(within) => reply(stream, Ok(self.life(within))),
             Request::Began => reply(stream, self.began()),
+            Request::Deaths => reply(stream, Ok(control::exits::any_here())),
             Request::Kill => reply(stream, self.kill()),
             Request::WriteBack => reply(
                 stream,
@@ -133,7 +134,8 @@ impl Resident {
     fn fill(&mut self, fillings: &[Filling], record: Option<Duration>) -> io::Result<()> {
         self.kill()?;
         self.unmount()?;
-        for log in &self.server.logs {
+        let logs = self.server.logs.iter().map(String::as_str);
+        for log in logs.chain([control::exits::FILE]) {
             if let Ok(log) = File::options().write(true).open(log) {
                 log.set_len(0)?;
             }
