@@ -40,7 +40,7 @@ pub(crate) struct NewArgs {
     pub(crate) at: Option<String>,
     /// Compose file whose containers are the nodes. The workflow builds and starts them.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["launch", "model", "node"], help_heading = "Nightly workflow")]
-    pub(crate) compose: Option<PathBuf>,
+    pub(crate) compose: Vec<PathBuf>,
     /// Command that starts one node in a lab, with placeholders such as {address} and {data}; see schism man adapter.yaml.
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["model", "node"], help_heading = "Nightly workflow")]
     pub(crate) launch: Option<String>,

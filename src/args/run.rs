@@ -52,9 +52,10 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "NAME", num_args = 1.., help_heading = "Cluster", conflicts_with_all = ["lab", "node", "docker"])]
     pub(crate) podman: Vec<String>,
     /// Compose file whose containers are the nodes. They are started for the run unless they are already running. With --lab,
-    /// their images run in the lab instead, which has every fault.
+    /// their images run in the lab instead, which has every fault. Repeat the flag to merge files. A lone compose.yaml gets its
+    /// override file.
     #[arg(long, value_name = "FILE", help_heading = "Cluster", conflicts_with_all = ["node", "docker", "podman"])]
-    pub(crate) compose: Option<PathBuf>,
+    pub(crate) compose: Vec<PathBuf>,
     /// With --compose and --lab, the services that clients call. Default: schism chooses them; --dry-run shows which.
     #[arg(
         long,

@@ -30,7 +30,7 @@ pub(crate) struct ListArgs {
     pub(crate) node: Vec<String>,
     /// For faults: use the containers of this Compose file, or with --lab their images.
     #[arg(long, value_name = "FILE", conflicts_with = "node")]
-    pub(crate) compose: Option<PathBuf>,
+    pub(crate) compose: Vec<PathBuf>,
     /// User to log in as.
     #[arg(long, value_name = "USER")]
     pub(crate) ssh_user: Option<String>,

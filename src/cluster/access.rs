@@ -149,30 +149,11 @@ impl Access {
                 Ok(connect_all(endpoints, vec![control]))
             }
             Self::Hosts { nodes, ssh } => {
-                for spec in nodes {
-                    if let Some((lab, node)) = lab::Lab::whose(&spec.host) {
-                        return Err(Failure::usage(format!(
-                            "{}: this is {node} of lab {lab}; use --lab {lab}",
-                            spec.host
-                        )));
-                    }
-                }
-                let home = std::env::var_os("HOME").map(PathBuf::from);
-                let home = home.unwrap_or_default();
-                let mut endpoints = Vec::new();
-                let mut hosts = Vec::new();
-                let mut trusted = BTreeMap::new();
-                for (place, spec) in nodes.iter().enumerate() {
-                    let known = Host::of(&spec.host, &home)?;
-                    let address = known.address.clone().unwrap_or_else(|| spec.host.clone());
-                    let port = spec.port.or(known.port).unwrap_or(22);
-                    hosts.push((address.clone(), port));
-                    let node = Node::new(name_of(place, spec), address);
-                    let files = known_hosts(ssh, &known, &home)?;
-                    let to = endpoint(node, spec, ssh, known, files.keys(), &home)?;
-                    endpoints.push(to.port(port));
-                    trusted.insert(name_of(place, spec), files);
-                }
+                let Logins {
+                    endpoints,
+                    hosts,
+                    trusted,
+                } = Logins::of(nodes, ssh)?;
                 let mut reached = connect_all(endpoints, own_addresses(&hosts));
                 for failure in &mut reached.failures {
                     if let control::Error::HostKey { node, reason } = failure
@@ -184,6 +165,48 @@ impl Access {
                 Ok(reached)
             }
         }
+    }
+}
+
+/// How to log in to hosts.
+pub(crate) struct Logins {
+    endpoints: Vec<Endpoint>,
+    hosts: Vec<(String, u16)>,
+    trusted: BTreeMap<String, KnownHosts>,
+}
+
+impl Logins {
+    /// Reads the settings, keys and secrets. No host is contacted.
+    pub(crate) fn of(nodes: &[NodeSpec], ssh: &SshConfig) -> Result<Self, Failure> {
+        for spec in nodes {
+            if let Some((lab, node)) = lab::Lab::whose(&spec.host) {
+                return Err(Failure::usage(format!(
+                    "{}: this is {node} of lab {lab}; use --lab {lab}",
+                    spec.host
+                )));
+            }
+        }
+        let home = std::env::var_os("HOME").map(PathBuf::from);
+        let home = home.unwrap_or_default();
+        let mut endpoints = Vec::new();
+        let mut hosts = Vec::new();
+        let mut trusted = BTreeMap::new();
+        for (place, spec) in nodes.iter().enumerate() {
+            let known = Host::of(&spec.host, &home)?;
+            let address = known.address.clone().unwrap_or_else(|| spec.host.clone());
+            let port = spec.port.or(known.port).unwrap_or(22);
+            hosts.push((address.clone(), port));
+            let node = Node::new(name_of(place, spec), address);
+            let files = known_hosts(ssh, &known, &home)?;
+            let to = endpoint(node, spec, ssh, known, files.keys(), &home)?;
+            endpoints.push(to.port(port));
+            trusted.insert(name_of(place, spec), files);
+        }
+        Ok(Self {
+            endpoints,
+            hosts,
+            trusted,
+        })
     }
 }
 

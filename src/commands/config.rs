@@ -4,7 +4,7 @@ use subject::exit::{Exit, Failure};
 
 use crate::{
     args::{ConfigCommand, RunArgs},
-    config::Config,
+    config::Sources,
     execute::seed_text,
     output::terminal::Terminal,
 };
@@ -16,7 +16,9 @@ pub(crate) fn config(command: &ConfigCommand, terminal: &Terminal) -> Result<Exi
         what: what.iter().cloned().collect(),
         ..RunArgs::default()
     };
-    let (config, layers) = Config::resolve(&said)?;
+    let mut sources = Sources::of(&said)?;
+    sources.may_be_empty = true;
+    let (config, layers) = sources.single()?;
     let seed = match config.run.seed {
         crate::config::SeedChoice::Fixed(seed) => seed_text(seed),
         crate::config::SeedChoice::Random => "random".to_owned(),

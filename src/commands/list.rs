@@ -40,7 +40,9 @@ fn refuse_foreign(args: &ListArgs) -> Result<(), Failure> {
             name,
             "`schism list targets TARGET`, `schism list faults TARGET` and `schism list cases FILE`",
         ),
-        _ if !faults && (args.lab.is_some() || args.compose.is_some() || !args.node.is_empty()) => {
+        _ if !faults
+            && (args.lab.is_some() || !args.compose.is_empty() || !args.node.is_empty()) =>
+        {
             wrong("a cluster", "`schism list faults TARGET --lab 3`")
         }
         _ if args.what == Listed::Runs => Ok(()),

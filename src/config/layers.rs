@@ -199,8 +199,13 @@ impl Layers {
         let names = |all: &[String]| (!all.is_empty()).then(|| Value::from(all.to_vec()));
         set("--docker", "cluster.docker", names(&args.docker))?;
         set("--podman", "cluster.podman", names(&args.podman))?;
-        set("--compose", "cluster.compose", path(&args.compose))?;
-        let both = lab.zip(path(&args.compose)).map(|(lab, compose)| {
+        let compose =
+            match &Vec::from_iter(args.compose.iter().map(|it| it.display().to_string()))[..] {
+                [one] => Some(one.as_str().into()),
+                all => names(all),
+            };
+        set("--compose", "cluster.compose", compose.clone())?;
+        let both = lab.zip(compose).map(|(lab, compose)| {
             Mapping::from_iter([("lab".into(), lab), ("compose".into(), compose)]).into()
         });
         set("--lab", "cluster", both)?;
@@ -518,7 +523,8 @@ pub(super) fn merge(
         }
         (tree, over) if *tree == over => {}
         // A section without keys changes nothing.
-        (Value::Mapping(_) | Value::Sequence(_), Value::Null) if !WHOLE.contains(&path) => {}
+        (Value::Mapping(_) | Value::Sequence(_), Value::Null)
+            if !WHOLE.contains(&path) && path != "cluster.compose" => {}
         (tree, over) => {
             if let Value::Mapping(map) = &over
                 && !WHOLE.contains(&path)

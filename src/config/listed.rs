@@ -1,6 +1,6 @@
 //! Reads configuration values that are lists, but may also be written as a single string, such as `a, b`.
 
-use std::{fmt, marker::PhantomData};
+use std::{fmt, marker::PhantomData, path::PathBuf};
 
 use serde::{
     Deserialize, Deserializer,
@@ -45,4 +45,22 @@ pub(super) fn listed<'de, D: Deserializer<'de>, T: DeserializeOwned>(
     from: D,
 ) -> Result<Vec<T>, D::Error> {
     Listed::deserialize(from).map(|Listed(all)| all)
+}
+
+/// Deserializes a field from a list of paths, or from one. That is not split, because it may have spaces and commas.
+pub(super) fn paths<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<PathBuf>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(
+        untagged,
+        expecting = "expected the path of a file, or a list of paths"
+    )]
+    enum Paths {
+        One(Option<PathBuf>),
+        Several(Vec<PathBuf>),
+    }
+    match Paths::deserialize(from)? {
+        Paths::One(path) => Ok(Vec::from_iter(path)),
+        Paths::Several(all) if all.is_empty() => Err(Error::custom("the list has no file")),
+        Paths::Several(all) => Ok(all),
+    }
 }

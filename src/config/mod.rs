@@ -151,7 +151,7 @@ impl NodeSource {
         let (cluster, target) = (&config.cluster, &config.target);
         if cluster.has_containers() {
             Self::Containers
-        } else if cluster.compose.is_some() {
+        } else if !cluster.compose.is_empty() {
             Self::Composed
         } else if cluster.supervised.is_some() {
             Self::Supervised
@@ -243,8 +243,9 @@ pub(crate) struct ClusterConfig {
     /// Podman containers, by name.
     #[serde(deserialize_with = "listed::listed")]
     pub(crate) podman: Vec<String>,
-    /// The Compose file of the containers. With `lab`, their images run there.
-    pub(crate) compose: Option<PathBuf>,
+    /// The Compose files of the containers. With `lab`, their images run there.
+    #[serde(deserialize_with = "listed::paths")]
+    pub(crate) compose: Vec<PathBuf>,
     /// The services of that file that clients call in a lab, each as `NAME` or `NAME:PORT`, unless schism chooses them.
     #[serde(deserialize_with = "listed::listed")]
     pub(crate) members: Vec<String>,
@@ -276,7 +277,7 @@ impl ClusterConfig {
     /// Returns true if the nodes are containers.
     pub(crate) fn has_containers(&self) -> bool {
         let named = !self.docker.is_empty() || !self.podman.is_empty();
-        named || self.compose.is_some() && self.lab.is_none() || self.pods.is_some()
+        named || !self.compose.is_empty() && self.lab.is_none() || self.pods.is_some()
     }
 
     /// Returns which of the keys that select the nodes (`lab`, `nodes`, `docker` …) are set.
@@ -286,7 +287,7 @@ impl ClusterConfig {
             ("nodes", !self.nodes.is_empty()),
             ("docker", !self.docker.is_empty()),
             ("podman", !self.podman.is_empty()),
-            ("compose", self.compose.is_some() && self.lab.is_none()),
+            ("compose", !self.compose.is_empty() && self.lab.is_none()),
             ("pods", self.pods.is_some()),
         ];
         let said = said.into_iter().filter(|(_, said)| *said);

@@ -61,15 +61,16 @@ pub(super) fn resolve(dir: &Path, tree: &mut Value) -> Vec<String> {
         adapters.push(name.clone());
     }
     for key in PATHS.into_iter().filter(|_| dir != Path::new("")) {
-        if let Some(Value::String(path)) = key.split('.').try_fold(&mut *tree, Value::get_mut)
+        for path in paths_at(tree, key) {
             // Without a slash, `upgrade_to` is a version.
-            && (key != "target.upgrade_to" || path.contains('/') || image::is_path(path))
-            && (key != "target.image" || image::is_path(path))
-            && let Ok(whole) = std::path::absolute(dir.join(&*path))
-            && !path.is_empty()
-            && whole.exists()
-        {
-            *path = whole.display().to_string();
+            if (key != "target.upgrade_to" || path.contains('/') || image::is_path(path))
+                && (key != "target.image" || image::is_path(path))
+                && let Ok(whole) = std::path::absolute(dir.join(&*path))
+                && !path.is_empty()
+                && whole.exists()
+            {
+                *path = whole.display().to_string();
+            }
         }
     }
     if let Some(Value::Sequence(cases)) = tree.get_mut("cases") {
@@ -79,6 +80,18 @@ pub(super) fn resolve(dir: &Path, tree: &mut Value) -> Vec<String> {
         adapters.extend(profiles.values_mut().flat_map(|it| resolve(dir, it)));
     }
     adapters
+}
+
+/// Returns the path under a key, or those of its list.
+fn paths_at<'a>(tree: &'a mut Value, key: &str) -> impl Iterator<Item = &'a mut String> {
+    let all = match key.split('.').try_fold(tree, Value::get_mut) {
+        Some(Value::Sequence(all)) => Vec::from_iter(all),
+        one => Vec::from_iter(one),
+    };
+    all.into_iter().filter_map(|it| match it {
+        Value::String(path) => Some(path),
+        _ => None,
+    })
 }
 
 /// Finds an adapter for the file of a bug that was moved from its run's folder to another one of the project.
@@ -162,13 +175,13 @@ impl Layers {
         };
         let mut layers = self.with_adapter(self.adapter_path().and_then(relative));
         for key in PATHS {
-            if let Some(Value::String(path)) =
-                key.split('.').try_fold(&mut layers.tree, Value::get_mut)
-                && path.starts_with('/')
-                && let Some(way) = relative(path)
-            {
-                // Without a slash, `upgrade_to` would be a version.
-                *path = Path::new(".").join(way).display().to_string();
+            for path in paths_at(&mut layers.tree, key) {
+                if path.starts_with('/')
+                    && let Some(way) = relative(path)
+                {
+                    // Without a slash, `upgrade_to` would be a version.
+                    *path = Path::new(".").join(way).display().to_string();
+                }
             }
         }
         layers
@@ -225,7 +238,7 @@ mod tests {
         for name in ["a.yaml", "build", "17"] {
             std::fs::write(dir.join(name), "").unwrap();
         }
-        let yaml = "{ cases: [{ target: ATa.yaml }, { target: { binaries: ATbuild, upgrade_to: '17', ca: none.pem } }], \
+        let yaml = "{ cases: [{ target: ATa.yaml, cluster: { compose: [ATa.yaml, ATbuild] } }, { target: { binaries: ATbuild, upgrade_to: '17', ca: none.pem } }], \
                     profiles: { p: { target: { adapter: ATa.yaml }, cluster: { compose: ATa.yaml } } } }";
         let read = |at: &str| serde_yaml::from_str::<Value>(&yaml.replace("AT", at)).unwrap();
         let mut tree = read("");

@@ -20,6 +20,8 @@ pub(crate) struct Sources<'a> {
     /// The remaining arguments, which are names of cases.
     pub(crate) names: &'a [String],
     size: fn(&Config) -> Option<u8>,
+    /// Whether an empty file stands for the defaults.
+    pub(crate) may_be_empty: bool,
 }
 
 /// An entry of `cases`.
@@ -61,6 +63,7 @@ impl<'a> Sources<'a> {
             target,
             names,
             size: |_| None,
+            may_be_empty: false,
         })
     }
 
@@ -83,6 +86,7 @@ impl<'a> Sources<'a> {
         if let Some(file) = &self.file {
             layers.add_file(file)?;
         }
+        let is_empty = !self.may_be_empty && layers.added.iter().all(says_nothing);
         if let Some(case) = case {
             layers.add_case(case)?;
         }
@@ -100,6 +104,17 @@ impl<'a> Sources<'a> {
         {
             return Err(Failure::usage(format!(
                 "{}: target: it is empty; name the system to test, such as `target: etcd` or `target: embedded`",
+                file.display()
+            )));
+        }
+        // A pass of the embedded store would be taken for one of the user's system.
+        if let Some(file) = self
+            .file
+            .as_ref()
+            .filter(|_| is_empty && !layers.is_set("target"))
+        {
+            return Err(Failure::usage(format!(
+                "{}: the file is empty; name the system to test, such as `target: etcd` or `target: embedded`",
                 file.display()
             )));
         }
@@ -121,6 +136,14 @@ impl<'a> Sources<'a> {
         let layers = self.layers(None)?;
         Ok((Config::of(&layers)?, layers))
     }
+}
+
+/// Returns true if a file has no value, as when all is commented out.
+fn says_nothing(tree: &Value) -> bool {
+    tree.is_null()
+        || tree
+            .as_mapping()
+            .is_some_and(|it| it.values().all(says_nothing))
 }
 
 /// Returns the environment variables with the prefix `SCHISM_`. Their values must be UTF-8, but other variables may contain any

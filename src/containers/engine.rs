@@ -1,11 +1,11 @@
 //! Runs the commands of container engines (`docker`, `podman`), and parses their output.
 
-use std::{path::Path, time::Duration};
+use std::time::Duration;
 
 use control::{Command, Engine};
 use subject::exit::Failure;
 
-use super::{inspect::Found, machine::Machine};
+use super::{compose_files::ComposeFiles, inspect::Found, machine::Machine};
 
 /// Returns a command prefix that passes on the variable `DOCKER_HOST`. The prefix is needed because Docker's commands run as root,
 /// and do not inherit the user's environment. If `machine` is a remote host, the variable is ignored. Otherwise, this function
@@ -72,8 +72,8 @@ pub(super) fn inspect(
     Ok(found)
 }
 
-/// Returns the command for Docker Compose with this file. Compose may be a plugin of Docker or a program of its own.
-pub(super) fn compose(machine: &Machine, file: &Path) -> Result<Vec<String>, Failure> {
+/// Returns the command for Docker Compose with these files. Compose may be a plugin of Docker or a program of its own.
+pub(super) fn compose(machine: &Machine, files: &ComposeFiles) -> Result<Vec<String>, Failure> {
     let mut words = environment(machine)?;
     let plugin = machine.program("docker")?.filter(|docker| {
         let ask = Command::new([docker, "compose", "version"]);
@@ -83,11 +83,12 @@ pub(super) fn compose(machine: &Machine, file: &Path) -> Result<Vec<String>, Fai
         Some(docker) => words.extend([docker, "compose".to_owned()]),
         None => words.push(machine.program("docker-compose")?.ok_or_else(|| {
             Failure::infrastructure(format!(
-                "there is neither `docker compose` nor docker-compose for {}",
-                file.display()
+                "there is neither `docker compose` nor docker-compose for {files}"
             ))
         })?),
     }
-    words.extend(["-f".to_owned(), file.display().to_string()]);
+    for file in &files.all {
+        words.extend(["-f".to_owned(), file.display().to_string()]);
+    }
     Ok(words)
 }

@@ -151,6 +151,15 @@ impl Found {
         (&self.path, first.filter(|word| !word.starts_with('-')))
     }
 
+    /// Returns the program and its arguments, on one line.
+    pub(super) fn command(&self) -> String {
+        format!(
+            "{} {}",
+            self.path,
+            self.args.as_deref().unwrap_or_default().join(" ")
+        )
+    }
+
     /// Returns whether the container has started and not ended.
     pub(super) fn runs(&self) -> bool {
         ["running", "paused", "restarting"].contains(&self.state.status.as_str())

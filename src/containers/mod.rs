@@ -1,22 +1,25 @@
 //! Lets a run use containers as its nodes. Schism installs and configures nothing in them. Clients use the system that already
 //! runs there, and faults act on the containers. Only [`lab`] differs: it runs their images without an engine.
 
+mod compose_files;
 mod engine;
 mod inspect;
 pub(crate) mod lab;
 mod machine;
 mod members;
 pub(crate) mod pods;
+mod programs;
 mod project;
 mod system;
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{collections::BTreeSet, path::PathBuf, sync::Arc};
 
 use control::{Command, Container, Node};
 use subject::exit::Failure;
 
 pub(crate) use self::project::Started;
 use self::{
+    compose_files::ComposeFiles,
     inspect::{Door, Found},
     machine::Machine,
     members::Choice,
@@ -92,16 +95,37 @@ pub(crate) fn guard_password(config: &Config) -> Result<(), Failure> {
     Ok(())
 }
 
+/// Returns these Compose files of this machine, and the override file if it applies.
+pub(crate) fn compose_files(named: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
+    let mut all = named.to_vec();
+    if let [only] = named {
+        all.extend(
+            compose_files::override_of(&Machine::Here, only)?
+                .filter(|it| !compose_files::is_empty(it)),
+        );
+    }
+    Ok(all)
+}
+
+/// Refuses Compose files of this machine that are missing or empty.
+pub(crate) fn check_files(cluster: &ClusterConfig) -> Result<(), Failure> {
+    if cluster.engine_host.is_none() && !cluster.compose.is_empty() {
+        ComposeFiles::find(&Machine::Here, &cluster.compose)?;
+    }
+    Ok(())
+}
+
 /// Finds the containers that a configuration names. `usual` is the port at which the system usually serves clients.
 pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes, Failure> {
     let machine = Machine::of(cluster)?;
-    let (engine, choice, started) = match &cluster.compose {
-        Some(file) => {
+    let (engine, choice, started) = match &cluster.compose[..] {
+        named @ [_, ..] => {
             let engine = engine::find(&machine, "docker")?;
-            let (choice, started) = project::members(&machine, &engine, file, usual, ui)?;
+            let files = ComposeFiles::find(&machine, named)?;
+            let (choice, started) = project::members(&machine, &engine, &files, usual, ui)?;
             (engine, choice, started)
         }
-        None => {
+        [] => {
             let engine = engine::find(&machine, engine_of(cluster))?;
             let wanted = [&cluster.docker[..], &cluster.podman].concat();
             let found = engine::inspect(&machine, &engine, &wanted)?;

@@ -11,7 +11,9 @@ use control::{Command, Engine};
 use serde::Deserialize;
 use subject::exit::Failure;
 
-use super::{engine, inspect::Found, machine::Machine, members::Choice};
+use super::{
+    compose_files::ComposeFiles, engine, inspect::Found, machine::Machine, members::Choice,
+};
 use crate::output::ui::Ui;
 
 /// The time within which all containers must start or stop.
@@ -41,11 +43,11 @@ impl Drop for Started {
 pub(super) fn members(
     machine: &Machine,
     engine: &Engine,
-    file: &Path,
+    files: &ComposeFiles,
     usual: u16,
     ui: &Ui,
 ) -> Result<(Choice, Option<Started>), Failure> {
-    let (mut all, started) = find(machine, engine, file, ui)?;
+    let (mut all, started) = find(machine, engine, files, ui)?;
     let until = Instant::now() + SETTING_UP;
     let choice = loop {
         all.sort_by_key(Found::node_name);
@@ -64,9 +66,8 @@ pub(super) fn members(
             None => "",
         };
         Failure::usage(format!(
-            "cannot tell which containers of {} are the members of the system; {first}name the members with --docker \
+            "cannot tell which containers of {files} are the members of the system; {first}name the members with --docker \
              instead of --compose. The candidates:{}",
-            file.display(),
             doubt.candidates()
         ))
     })?;
@@ -85,25 +86,43 @@ pub(super) fn members(
 type Project = (Vec<Found>, Option<Started>);
 
 /// Finds the containers of a Compose file. Starts all of them if none is running.
-fn find(machine: &Machine, engine: &Engine, file: &Path, ui: &Ui) -> Result<Project, Failure> {
-    let file = machine.resolve(file)?.map_err(Failure::usage)?;
-    let there = of(machine, engine, &file)?;
+fn find(
+    machine: &Machine,
+    engine: &Engine,
+    files: &ComposeFiles,
+    ui: &Ui,
+) -> Result<Project, Failure> {
+    let file = &files.all[0];
+    let there = of(machine, engine, file)?;
     if there.iter().any(Found::runs) {
+        for further in &files.all[1..] {
+            let each = there.iter().map(|it| is_of(machine, it, further));
+            if !each.collect::<Result<Vec<_>, _>>()?.contains(&true) {
+                let what = format!(
+                    "the running containers were started without {}",
+                    further.display()
+                );
+                if files.unnamed.as_ref() != Some(further) {
+                    return Err(Failure::usage(format!(
+                        "{what}; stop them, or leave that file out"
+                    )));
+                }
+                ui.warn(&what);
+            }
+        }
         return Ok((there, None));
     }
-    let compose = engine::compose(machine, &file)?;
-    images(machine, engine, &compose, &file)?;
-    ui.note(&format!(
-        "starting the containers of {} for this run",
-        file.display()
-    ));
+    files.remark().iter().for_each(|it| ui.note(it));
+    let compose = engine::compose(machine, files)?;
+    images(machine, engine, &compose, file)?;
+    ui.note(&format!("starting the containers of {files} for this run"));
     let started = Started {
         machine: machine.clone(),
         compose,
         end: if there.is_empty() { "down" } else { "stop" },
     };
     said(machine, &started.compose, &["up", "-d", "--no-build"])?;
-    Ok((of(machine, engine, &file)?, Some(started)))
+    Ok((of(machine, engine, file)?, Some(started)))
 }
 
 /// Finds the containers that Compose created from a file, by the labels that Compose gives them.

@@ -8,19 +8,35 @@ use kit::Service;
 use nemesis::preflight;
 use subject::exit::Failure;
 
-use super::{provision, refuse};
+use super::{
+    provision::{self, admit},
+    refuse, releases,
+};
 use crate::{
-    cluster::housed::Housed,
+    cluster::{
+        access::{Logins, name_of},
+        housed::Housed,
+        namespaces::Space,
+    },
     config::{Config, LabChoice, NodeSource},
-    containers::lab::Project,
+    containers::{self, lab::Project},
     registry::{self, RegisteredTarget, TargetKind},
 };
 
 /// Returns the lines that describe the containers of a Compose file, if the run has one. A hunt may not have its workload yet.
 pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>, Failure> {
-    let Some(entry) = registry::find(&config.target.adapter).filter(|it| it.needs_cluster()) else {
-        return Ok(Vec::new());
-    };
+    let entry = registry::find(&config.target.adapter)
+        .ok_or_else(|| Failure::usage(registry::unknown(&config.target.adapter)))?;
+    releases::asked(config)?;
+    admit::admit(entry, config)?;
+    if !entry.needs_cluster() {
+        return local(entry, config, has_workload).map(|()| Vec::new());
+    }
+    let hosts = &config.cluster.nodes;
+    for some in [hosts, config.cluster.engine_host.as_slice()] {
+        Logins::of(some, &config.cluster.ssh)?;
+    }
+    containers::check_files(&config.cluster)?;
     let (usual, mut lines) = (provision::usual_port(entry, config)?, Vec::new());
     let served = |service: &Service| {
         if has_workload {
@@ -46,6 +62,13 @@ pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>
                 );
                 return Ok(lines);
             }
+            let doubtful = project.doubtful();
+            if !entry.has_own_calls() && !doubtful.is_empty() {
+                lines.push(format!(
+                    "in doubt, until a run asks them for data: {}",
+                    doubtful.join(", ")
+                ));
+            }
             let housing = project.on(&unasked(lab::MAX_NODES))?;
             let (cluster, system) = (housing.cluster(), Arc::clone(service.system()));
             let housed = Housed {
@@ -56,8 +79,13 @@ pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>
             };
             (cluster, service.on(Arc::new(housed)))
         }
-        (NodeSource::Machines, Some(LabChoice::Nodes(count))) => {
-            let cluster = unasked(*count);
+        (NodeSource::Unnamed, _) => return Err(admit::no_nodes(config)),
+        (NodeSource::Machines, lab) => {
+            let cluster = match lab {
+                Some(LabChoice::Nodes(count)) => unasked(*count),
+                Some(LabChoice::Name(name)) => unasked(lab::Lab::find(name)?.config().nodes),
+                None => called(hosts.iter().enumerate().map(|(at, it)| name_of(at, it))),
+            };
             let service = match entry.service(&config.target.options, cluster.nodes().to_vec()) {
                 Some(service) => service?,
                 None => clients(entry, config, cluster.nodes())?.on(provision::system(
@@ -68,14 +96,33 @@ pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>
             };
             (cluster, service)
         }
-        (NodeSource::Machines, _) if entry.kind == TargetKind::Adapter => {
-            return provision::system(entry, config, &[]).map(|_| lines);
+        // Only the servers can tell which faults they take.
+        _ => {
+            let count = hosts.len().max(config.target.at.len()).max(1);
+            let service = clients(entry, config, &registry::placeholders(count))?;
+            served(&service)?;
+            return refuse::misspelt(&service).map(|()| lines);
         }
-        _ => return Ok(lines),
     };
     served(&service)?;
     refuse::misspelt(&service)?;
-    faults(config, &cluster, &**service.system()).map(|()| lines)
+    faults(config, cluster, &**service.system()).map(|()| lines)
+}
+
+/// Checks a target that runs on this machine. It gets its temporary folder, but no node is started.
+fn local(entry: &RegisteredTarget, config: &Config, has_workload: bool) -> Result<(), Failure> {
+    let found = match entry.kind {
+        TargetKind::Embedded => provision::embedded(entry, config)?,
+        _ => provision::simulated(entry, config)?,
+    };
+    if has_workload {
+        refuse::unserved(config, &found.service)?;
+    }
+    faults(
+        config,
+        called(found.cluster.nodes().iter().map(|it| it.name.clone())),
+        &**found.service.system(),
+    )
 }
 
 /// Returns the clients for servers that the target does not start. They get port 0 of this machine, at which nothing can listen.
@@ -88,16 +135,11 @@ fn clients(entry: &RegisteredTarget, config: &Config, nodes: &[Node]) -> Result<
         nodes.len()
     ];
     if !entry.has_own_calls() {
-        let at = kit::Server::on_each(&registry::placeholders(nodes.len()), 0);
-        return entry.attached(
-            &config.target.options,
-            kit::Servers {
-                at,
-                login: kit::Login::default(),
-                space: "schism".to_owned(),
-            },
-            None,
-        );
+        let mut target = config.target.clone();
+        for (at, nowhere) in target.at.iter_mut().zip(&nowhere) {
+            at.address.clone_from(nowhere);
+        }
+        return Space::on(&target, nodes, nowhere).service();
     }
     let file = provision::adapter_file(config)?;
     let system = adapter::Attached::new(Arc::clone(&file), &nowhere);
@@ -107,7 +149,9 @@ fn clients(entry: &RegisteredTarget, config: &Config, nodes: &[Node]) -> Result<
     )
 }
 
-fn faults(config: &Config, cluster: &Cluster, system: &dyn System) -> Result<(), Failure> {
+fn faults(config: &Config, cluster: Cluster, system: &dyn System) -> Result<(), Failure> {
+    let cluster = &provision::described(cluster, config)?;
+    refuse::leaderless(config, system)?;
     let mut faults = config.faults.clone();
     faults.0.retain(|track| !track.optional);
     // The real program would be read and packed for the nodes.
@@ -123,11 +167,15 @@ fn faults(config: &Config, cluster: &Cluster, system: &dyn System) -> Result<(),
 
 /// Returns a cluster that does not exist. Links to loopback cannot be cut, so it has addresses for documentation (RFC 5737).
 fn unasked(count: u8) -> Cluster {
-    let remote = |n| {
-        Arc::new(Unasked(Node::new(format!("n{n}"), format!("192.0.2.{n}")))) as Arc<dyn Remote>
+    called((1..=count).map(|n| format!("n{n}")))
+}
+
+fn called(names: impl Iterator<Item = String>) -> Cluster {
+    let remote = |(name, n): (String, usize)| {
+        Arc::new(Unasked(Node::new(name, format!("192.0.2.{n}")))) as Arc<dyn Remote>
     };
     Cluster::new(
-        (1..=count).map(remote).collect(),
+        names.zip(1..).map(remote).collect(),
         vec!["192.0.2.254".to_owned()],
     )
 }

@@ -44,7 +44,7 @@ mod story;
 pub(crate) mod survey;
 mod sweep;
 mod watch;
-mod whereabouts;
+pub(crate) mod whereabouts;
 
 use std::{
     path::{Path, PathBuf},

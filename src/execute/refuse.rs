@@ -84,6 +84,18 @@ pub(super) fn unserved(config: &Config, service: &kit::Service) -> Result<(), Fa
     )))
 }
 
+/// Refuses a schedule that waits for a leader which the system does not name.
+pub(super) fn leaderless(config: &Config, system: &dyn System) -> Result<(), Failure> {
+    if config.schedule.live().is_some_and(|it| it.watches_leader()) && system.primaries().is_none()
+    {
+        return Err(Failure::usage(format!(
+            "the schedule waits for a change of leader, but schism cannot find the leader of {}; nothing was deployed",
+            system.name()
+        )));
+    }
+    Ok(())
+}
+
 /// Refuses all faults that can never work here, in one message and before anything is deployed.
 ///
 /// Optional faults, such as those of `--faults all`, are not refused. If an optional fault is impossible here, it is removed from
@@ -94,13 +106,7 @@ pub(super) fn impossible(
     system: &dyn System,
     ui: &Ui,
 ) -> Result<Capabilities, Failure> {
-    if config.schedule.live().is_some_and(|it| it.watches_leader()) && system.primaries().is_none()
-    {
-        return Err(Failure::usage(format!(
-            "the schedule waits for a change of leader, but schism cannot find the leader of {}; nothing was deployed",
-            system.name()
-        )));
-    }
+    leaderless(config, system)?;
     let prepared = preflight(&config.faults, cluster, system, &ourselves()?)
         .map_err(|refusals| unsupported(system, &refusals))?;
     if let Some(words) = left_out(&prepared.left_out, &config.target.adapter) {

@@ -1,6 +1,6 @@
 //! Before step 1 of a run: fetches the releases of the server that the configuration names.
 
-use kit::FetchError;
+use kit::{FetchError, Release};
 use subject::exit::Failure;
 
 use super::Order;
@@ -17,17 +17,17 @@ pub(super) fn fetch(order: &mut Order, ui: &Ui) -> Result<(), Failure> {
     fetch_for(&mut order.config, &mut order.layers, ui)
 }
 
-/// Fetches the releases, and puts their exact versions into a configuration.
-pub(crate) fn fetch_for(config: &mut Config, layers: &mut Layers, ui: &Ui) -> Result<(), Failure> {
+/// Returns the releases that a configuration asks for, if its nodes can have them.
+pub(super) fn asked(config: &Config) -> Result<Option<Release>, Failure> {
     if config.pace().is_some() && config.source != NodeSource::Machines {
         return Err(Failure::usage(
             "target.pace: it can be set only for servers that schism sets up itself",
         ));
     }
-    let target = &mut config.target;
+    let target = &config.target;
     let entry = registry::find(&target.adapter).filter(|_| config.source == NodeSource::Machines);
     let Some(release) = entry.and_then(|entry| entry.release(&target.options)) else {
-        return Ok(());
+        return Ok(None);
     };
     let release = release?;
     if release.is_image() && config.cluster.lab.is_none() {
@@ -35,6 +35,14 @@ pub(crate) fn fetch_for(config: &mut Config, layers: &mut Layers, ui: &Ui) -> Re
             "an image runs only in a lab: use --lab 3 (as root) in place of hosts",
         ));
     }
+    Ok(Some(release))
+}
+
+/// Fetches the releases, and puts their exact versions into a configuration.
+pub(crate) fn fetch_for(config: &mut Config, layers: &mut Layers, ui: &Ui) -> Result<(), Failure> {
+    let Some(release) = asked(config)? else {
+        return Ok(());
+    };
     let signals = Signals::watch()?;
     let _ear = signals.listen()?;
     let fetched = release.fetch(&|line| {
@@ -55,7 +63,7 @@ pub(crate) fn fetch_for(config: &mut Config, layers: &mut Layers, ui: &Ui) -> Re
             origin => origin,
         };
         layers.set(&path, version.as_str().into(), origin)?;
-        target.options.insert(option.into(), version.into());
+        config.target.options.insert(option.into(), version.into());
     }
     Ok(())
 }

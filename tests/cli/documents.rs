@@ -147,8 +147,16 @@ fn no_documented_command_is_refused() {
         if ended.code == Some(0) && matches!(words[..], ["run" | "hunt", what, ..] if is_ours(what))
         {
             words.retain(|it| *it != "--dry-run");
+            // The reader's files, secrets and lab are not here. `--jobs` ends such a dry run just before it looks for them.
+            let is_readers = words
+                .windows(2)
+                .any(|it| matches!(it, ["--at" | "--compose", _] | ["--lab", "default"]));
+            words.extend(["--jobs", "2"].iter().filter(|_| is_readers));
             ended = shell.schism(&[&["run", "--dry-run"], &words[1..]].concat());
             tried += 1;
+            if is_readers && ended.err.contains("runs on shared nodes") {
+                continue;
+            }
         }
         if ended.code != Some(0) && !ended.err.contains("this build does not include") {
             refused.push((command.join(" "), ended.err.clone()));

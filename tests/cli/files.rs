@@ -68,7 +68,7 @@ const CONFIGURATIONS: &[Row] = &[
     ),
     (
         "nodes.yaml",
-        b"target: etcd\ncluster: { nodes: 'db1, db2 db3' }\n",
+        b"target: etcd\ncluster: { nodes: 'db1, db2 db3', ssh: { user: me } }\n",
         &["run", "--list-cases"],
         0,
         "register-etcd",
@@ -372,4 +372,58 @@ fn a_users_program_can_serve_as_the_model() {
         .schism(&["check", "--workload", "help"])
         .code(0)
         .says("list-append");
+}
+
+#[test]
+fn an_empty_file_runs_nothing() {
+    let shell = Shell::new();
+    for text in [
+        "",
+        "\u{feff}\n",
+        "# target: etcd\n",
+        "---\n",
+        "{}",
+        "run:\n  # time: 1s\n",
+    ] {
+        shell.write("schism.yaml", text);
+        for command in [
+            &["run"][..],
+            &["hunt", "schism.yaml"],
+            &["repro", "schism.yaml"],
+        ] {
+            shell.schism(command).code(2).says("the file is empty");
+        }
+    }
+    shell
+        .schism(&["run", "--dry-run", "--set", "target.adapter=embedded"])
+        .code(0);
+}
+
+#[cfg(feature = "etcd")]
+#[test]
+fn a_dry_run_refuses_in_the_words_of_the_run() {
+    let shell = Shell::new();
+    shell.write("password", "made-up");
+    shell.write(
+        "own.yaml",
+        "{ adapter: own, client: etcd, launch: { command: own } }",
+    );
+    for flags in [
+        "own.yaml --node 127.0.0.1:1 --set target.password=${file:password}",
+        "etcd",
+        "etcd --node me@127.0.0.1:1 --ssh-key missing",
+        "etcd --node me@127.0.0.1:1 --set target.image=./etcd.tar",
+        "etcd --at 127.0.0.1:1 --set target.password=${file:missing}",
+        "embedded --lab 3",
+        "embedded --workload predicates",
+        "embedded --faults kill@n9",
+    ] {
+        let run = |more| {
+            shell
+                .schism(&Vec::from_iter(format!("run {flags}{more}").split(' ')))
+                .code(2)
+        };
+        let dry = run(" --dry-run");
+        run("").says(dry.err.lines().last().unwrap());
+    }
 }

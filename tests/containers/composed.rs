@@ -94,3 +94,41 @@ fn services_start_in_their_order_and_clients_follow_names_and_published_ports() 
         .says("keys has ended with the status 7");
     root::assert_nothing_left(shell.path());
 }
+
+#[cfg(feature = "redis")]
+mod nightly {
+    use super::*;
+
+    /// The file does not show that `eye` is a sentinel and `twin` a replica. `lone` has other data.
+    const HIDDEN: &str = r#"
+x-redis: &redis { image: ./redis.tar, command: sh -ec 'eval "$$RUN --protected-mode no"' }
+services:
+  holder: { image: ./redis.tar, command: sh -c 'echo appendonly yes >/data/conf' }
+  kv:
+    <<: *redis
+    ports: ["6379"]
+    volumes_from: [holder]
+    volumes: ["fixed:/fixed:ro"]
+    environment: { RUN: "echo >/fixed/a || exec redis-server /data/conf --appendfsync always --repl-diskless-sync-delay 0" }
+  eye: { <<: *redis, ports: ["6379"], environment: { RUN: "echo port 6379 >s; exec redis-server s --sentinel" } }
+  twin: { <<: *redis, environment: { RUN: exec redis-server --port 7001 --replicaof kv 6379 } }
+  lone: { <<: *redis, environment: { RUN: exec redis-server --port 7002 } }
+volumes: { fixed: {} }
+"#;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse, Redis and docker-compose"]
+    fn members_are_those_that_answer_and_a_lent_volume_loses_power() {
+        let (shell, _alone) = with_images(&["redis"]);
+        shell.write("compose.yaml", HIDDEN);
+        shell.write("schism.yaml", "{ target: redis, workload: set, cluster: { compose: compose.yaml, lab: 1 }, run: { time: 6s, rate: 50/s }, \
+               schedule: { script: [{ at: 2s, inject: lose-unsynced@n1, for: 100ms }] } }");
+        shell
+            .judged(&["run"])
+            .code(0)
+            .says("members: n1 is kv:6379, n2 is twin:7001\n");
+        shell.write("compose.override.yaml", "services: { kv: { environment: { RUN: exec redis-server /data/conf --appendfsync no } } }");
+        shell.judged(&["run", "--members", "kv"]).code(1);
+        assert!(read(&shell, "verdict.json").contains("lost-element"));
+    }
+}

@@ -53,7 +53,7 @@ exec etcd --data-dir /data --wal-dir /dev/shm/wal --listen-client-urls http://0.
 
 redis() {
   SETTINGS='"WorkingDir": "/data", "Volumes": { "/data": {} },' MORE_PATH=${REDIS:+:$REDIS} \
-    "$image" lab/redis '["redis-server"]' "${REDIS:+$REDIS/}"redis-{server,cli}
+    "$image" lab/redis '["redis-server"]' "${REDIS:+$REDIS/}"redis-{server,cli} sh
 }
 
 for name; do "${name%-*}" "$name" >"$name.tar"; done

@@ -32,6 +32,9 @@ pub struct Container {
     pub binds: BTreeMap<String, String>,
     /// The folders that are empty at each start.
     pub tmpfs: Vec<String>,
+    /// The paths of the mounts that cannot be written.
+    #[serde(default)]
+    pub read_only: Vec<String>,
 }
 
 impl Container {

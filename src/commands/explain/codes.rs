@@ -134,7 +134,7 @@ pub(super) const CODES: &[Code] = &[
         RUN,
         "disk/data-elsewhere",
         "a disk was struck, but a server keeps data outside it, or wrote nothing to it",
-        "keep the data in {data} or in a volume, or leave out the disk faults",
+        "keep the data in {data} or in a volume that no other container shares, or leave out the disk faults",
     ),
     of(
         RUN,

@@ -50,7 +50,7 @@ const WITHOUT_DEFAULT: &[(&str, &str)] = &[
     ("cluster.podman", "the same for Podman"),
     (
         "cluster.compose",
-        "Compose file whose containers are the nodes; they are started for the run unless they are already running. Beside cluster.lab, \
+        "Compose file, or list of files to merge, whose containers are the nodes; they are started for the run unless they are already running. Beside cluster.lab, \
          their images run in the lab instead",
     ),
     (

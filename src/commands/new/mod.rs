@@ -72,7 +72,7 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     };
     let how = client.map_or(how, |(it, _)| format!("client: {it}    # or {{ name: {it}, user: …, password: … }}, with options of `schism targets {it}`\n"));
     // The created program uses SQLite, which has no server. So the port is commented out, unless schism is to start a server.
-    let served = program.is_none() || args.launch.is_some() || args.compose.is_some();
+    let served = program.is_none() || args.launch.is_some() || !args.compose.is_empty();
     let unless_served = if served { "" } else { "# " };
     let port = at.port;
     let launch = match &args.launch {
@@ -100,9 +100,9 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     };
     let workflow = Workflow::new(args, parent, name, served.then_some(&at))?;
     let cluster = match (workflow.compose(), &args.launch) {
-        (Some(file), _) => format!(
+        (Some(files), _) => format!(
             "cluster: {{ compose: {}{} }}\n",
-            quoted(&file.to_string_lossy()),
+            files,
             String::from_iter(args.lab.map(|nodes| format!(", lab: {nodes}")))
         ),
         (None, Some(_)) => format!("cluster: {{ lab: {} }}\n", args.lab.unwrap_or(3)),
@@ -139,7 +139,7 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
         false if client.is_some() => " --lab 1    (as root)".to_owned(),
         false => String::new(),
     };
-    let sudo = match args.launch.is_some() || args.compose.is_some() {
+    let sudo = match args.launch.is_some() || !args.compose.is_empty() {
         true => "sudo ",
         false => "",
     };

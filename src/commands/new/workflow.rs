@@ -39,8 +39,8 @@ pub(super) struct Workflow {
     root: PathBuf,
     /// The path of the new folder within the repository.
     folder: PathBuf,
-    /// The path of the Compose file within the repository.
-    compose: Option<PathBuf>,
+    /// The paths of the Compose files within the repository.
+    compose: Vec<PathBuf>,
     source: Option<String>,
     /// The commands that build or start the database. `None` if it needs some, but they are not known.
     database: Option<String>,
@@ -59,9 +59,11 @@ impl Workflow {
         })?;
         let root = parent.ancestors().find(|it| it.join(".git").exists());
         let root = root.unwrap_or(&parent).to_owned();
-        let compose = args.compose.as_deref();
-        let compose = compose.map(|it| within(&root, "--compose", it));
-        let compose = compose.transpose()?;
+        let compose = crate::containers::compose_files(&args.compose)?;
+        let compose = compose
+            .iter()
+            .map(|it| within(&root, "--compose", it))
+            .collect::<Result<Vec<_>, _>>()?;
         let source = args
             .schism_from
             .clone()
@@ -69,13 +71,16 @@ impl Workflow {
             .or_else(origin::ask);
         let source = source.map(|it| self::source(&root, &it)).transpose()?;
         let mut commands = Vec::from_iter(args.setup.clone());
-        commands.extend(compose.iter().map(|file| {
+        let files = String::from_iter(compose.iter().map(|file| {
             let file = file.to_string_lossy();
-            let file = shlex::try_quote(&file).expect("a path has no NUL");
-            match args.lab {
-                Some(_) => format!("docker compose --file {file} build"),
-                None => format!("docker compose --file {file} up --detach --build"),
-            }
+            format!(
+                " --file {}",
+                shlex::try_quote(&file).expect("a path has no NUL")
+            )
+        }));
+        commands.extend((!files.is_empty()).then(|| match args.lab {
+            Some(_) => format!("docker compose{files} build"),
+            None => format!("docker compose{files} up --detach --build"),
         }));
         if commands.is_empty() && args.launch.is_none() && !at.is_some_and(is_here) {
             commands.push("echo 'nothing to build or start'".to_owned());
@@ -97,10 +102,18 @@ impl Workflow {
         self.root.join(file)
     }
 
-    /// Returns the path of the Compose file, as seen from the new folder.
-    pub(super) fn compose(&self) -> Option<PathBuf> {
+    /// Returns the value of `cluster.compose`, as seen from the new folder.
+    pub(super) fn compose(&self) -> Option<String> {
         let up = PathBuf::from_iter(self.folder.iter().map(|_| ".."));
-        Some(up.join(self.compose.as_ref()?))
+        let mut all = Vec::from_iter(
+            self.compose
+                .iter()
+                .map(|it| quoted(&up.join(it).to_string_lossy())),
+        );
+        match all.len() {
+            0 | 1 => all.pop(),
+            _ => Some(format!("[{}]", all.join(", "))),
+        }
     }
 
     /// Writes the file, unless it exists.

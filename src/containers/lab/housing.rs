@@ -57,7 +57,10 @@ pub(crate) struct Composed {
     pub(super) all: Vec<Placed>,
     /// The nodes of all containers. A run knows only those of members and companions.
     lab: Cluster,
-    lost: Option<String>,
+    /// How the containers differ from the file.
+    pub(super) lost: Vec<String>,
+    /// Whether they run only to be asked, so that the ports of members are still guesses.
+    pub(super) is_roll_call: bool,
     seen: Mutex<Vec<Seen>>,
     /// Two containers must not fill one shared volume at once.
     creating: Mutex<()>,
@@ -65,13 +68,9 @@ pub(crate) struct Composed {
 
 impl Project {
     /// Gives each container a node. The images must have been fetched. Nothing is sent yet.
-    pub(crate) fn on(self, lab: &Cluster) -> Result<Composed, Failure> {
-        let Some(nodes) = lab.nodes().get(..self.parts.len()) else {
-            let (nodes, parts) = (lab.nodes().len(), self.parts.len());
-            return Err(Failure::usage(format!(
-                "the lab has {nodes} nodes, and the Compose file {parts} containers, each of which needs one"
-            )));
-        };
+    pub(crate) fn on(mut self, lab: &Cluster) -> Result<Composed, Failure> {
+        self.fit(lab.nodes().len()).map_err(Failure::usage)?;
+        let nodes = &lab.nodes()[..self.parts.len()];
         let network = Network {
             all: self.parts.iter().zip(nodes).collect(),
             clients: &lab.control_addresses[0],
@@ -105,7 +104,8 @@ impl Project {
                 .clone()
                 .with_members(self.sizes()[0].into())
                 .with_companions(|it| nodes.contains(it)),
-            lost: self.lost(),
+            lost: self.lost().into_iter().chain(self.dropped).collect(),
+            is_roll_call: false,
             all: self
                 .parts
                 .into_iter()

@@ -57,7 +57,7 @@ impl Part {
         }
         let text = match &self.carried.mounts.iter().find(|it| it.to == value)?.from {
             Source::Path(file) => std::fs::read_to_string(file).ok()?,
-            Source::Text(text) => text.clone(),
+            Source::Text(text, _) => text.clone(),
             Source::Volume(_) => return None,
         };
         Some(text.trim_end().to_owned())

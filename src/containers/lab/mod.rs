@@ -2,10 +2,12 @@
 //! to run.
 
 mod housing;
+mod keys;
 mod login;
 mod mounts;
 mod network;
 mod roles;
+mod roll_call;
 mod service;
 #[cfg(test)]
 mod tests;
@@ -26,7 +28,7 @@ use self::{
     mounts::{Mount, Source, Supply},
     service::{Carried, Condition, HealthCheck, Service},
 };
-use super::{engine, machine::Machine, members};
+use super::{compose_files::ComposeFiles, engine, machine::Machine, members};
 use crate::{
     config::{Config, LabChoice, TargetConfig},
     registry,
@@ -111,7 +113,7 @@ impl Part {
                     });
                     lines.extend(small.flat_map(std::fs::read_to_string));
                 }
-                Source::Text(text) => lines.push(text.clone()),
+                Source::Text(text, _) => lines.push(text.clone()),
                 Source::Volume(_) => {}
             }
         }
@@ -137,16 +139,24 @@ impl Part {
 
     /// Returns whether its settings have the address of another container, as `NAME:PORT`.
     fn calls(&self, other: &Self) -> bool {
+        self.names(other, r"[^\w.-]", r":\d")
+    }
+
+    /// Returns whether its settings have a name or an address of another container, between two patterns.
+    fn names(&self, other: &Self, before: &str, after: &str) -> bool {
+        let all = other
+            .service
+            .host_names()
+            .into_iter()
+            .chain(other.addresses.iter().map(ToString::to_string));
         let names = Vec::from_iter(
-            other
-                .service
-                .host_names()
-                .iter()
-                .map(|it| regex::escape(it)),
+            all.filter(|it| self.settings.contains(it))
+                .map(|it| regex::escape(&it)),
         )
         .join("|");
-        regex::Regex::new(&format!(r"[^\w.-](?:{names}):\d"))
-            .is_ok_and(|it| it.is_match(&self.settings))
+        !names.is_empty()
+            && regex::Regex::new(&format!("{before}(?:{names}){after}"))
+                .is_ok_and(|it| it.is_match(&self.settings))
     }
 
     fn health_check(&self) -> Option<HealthCheck> {
@@ -160,28 +170,30 @@ impl Part {
     }
 
     /// Returns why it cannot run in a lab.
-    fn obstacle(&self, is_alone: bool) -> Option<String> {
+    fn obstacle(&self) -> Option<String> {
         let mode = self
             .service
             .text("network_mode")
-            .filter(|it| !is_alone && (it == "host" || it.contains(':')));
+            .filter(|it| self.role == Role::Other && (it == "host" || it.contains(':')));
         match mode {
-            Some(mode) => Some(format!(
-                "network_mode: {mode}: each container needs a network of its own, so that it can be cut off"
-            )),
-            None if self.service.has("volumes_from") => {
-                Some("volumes_from is not supported; share a named volume instead".to_owned())
-            }
+            Some(mode) => Some(format!("network_mode: {mode}")),
             None => self
                 .needs
                 .contains(&self.service.name)
                 .then(|| "depends_on: it waits for itself".to_owned()),
         }
     }
+
+    /// Returns whether a run makes no sense without it.
+    fn is_vital(&self) -> bool {
+        self.role == Role::Member
+            || self.is_wanted
+            || self.role == Role::SetUp && self.service.has("depends_on")
+    }
 }
 
 /// What is known about the members before the file is read.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Sought {
     /// The name of the target, and its usual port.
     system: String,
@@ -190,23 +202,34 @@ struct Sought {
     size: Option<usize>,
     members: Vec<String>,
     companions: Vec<String>,
+    strikes_disks: bool,
+}
+
+impl Sought {
+    /// Returns what the names of the system's services and images usually have.
+    fn stem(&self) -> &str {
+        self.system.get(..5).unwrap_or(&self.system)
+    }
 }
 
 /// The containers of a Compose file.
 pub(crate) struct Project {
-    path: PathBuf,
+    files: ComposeFiles,
+    sought: Sought,
     usual: Option<u16>,
     parts: Vec<Part>,
-    /// The containers that cannot run, each with the reason.
+    /// The keys outside the services that are not carried over, and the containers that cannot run, each with the reason.
     left_out: Vec<String>,
+    /// Why containers that seemed to be members are none.
+    pub(crate) dropped: Vec<String>,
 }
 
 /// Returns the file as Compose understands it. A process asks only once, because that takes up to a second.
-fn resolved(path: &Path) -> Result<Value, Failure> {
-    static KNOWN: Mutex<BTreeMap<PathBuf, Value>> = Mutex::new(BTreeMap::new());
+fn resolved(of: &ComposeFiles) -> Result<Value, Failure> {
+    static KNOWN: Mutex<BTreeMap<Vec<PathBuf>, Value>> = Mutex::new(BTreeMap::new());
     let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-    if !known.contains_key(path) {
-        let words = engine::compose(&Machine::Here, path)?
+    if !known.contains_key(&of.all) {
+        let words = engine::compose(&Machine::Here, of)?
             .into_iter()
             .chain(["config".to_owned()]);
         let said = Machine::Here.exec(&control::Command::new(words))?;
@@ -214,20 +237,18 @@ fn resolved(path: &Path) -> Result<Value, Failure> {
             true => serde_yaml::from_str::<Value>(&said.text()).map_err(|e| e.to_string()),
             false => Err(format!("Compose says: {}", said.complaint())),
         };
-        let file = file.map_err(|why| Failure::usage(format!("{}: {why}", path.display())))?;
+        let file = file.map_err(|why| Failure::usage(format!("{of}: {why}")))?;
         files::secrets::note_containers(&file["services"]);
-        known.insert(path.to_owned(), file);
+        known.insert(of.all.clone(), file);
     }
-    Ok(known[path].clone())
+    Ok(known[&of.all].clone())
 }
 
 impl Project {
     /// Reads the Compose file of a configuration. `usual` is the system's usual client port.
     pub(crate) fn read(config: &Config, usual: u16) -> Result<Self, Failure> {
         let cluster = &config.cluster;
-        let path = Machine::Here
-            .resolve(&cluster.compose.clone().unwrap_or_default())?
-            .map_err(Failure::usage)?;
+        let files = ComposeFiles::find(&Machine::Here, &cluster.compose)?;
         let sought = Sought {
             system: registry::name_of(&config.target.adapter),
             port: usual,
@@ -238,13 +259,14 @@ impl Project {
             },
             members: cluster.members.clone(),
             companions: cluster.companions.clone(),
+            strikes_disks: crate::execute::whereabouts::is_in_question(config),
         };
-        Self::of(&resolved(&path)?, &path, &sought)
-            .map_err(|why| Failure::usage(format!("{}: {why}", path.display())))
+        Self::of(&resolved(&files)?, &files, &sought)
+            .map_err(|why| Failure::usage(format!("{files}: {why}")))
     }
 
-    fn of(file: &Value, path: &Path, sought: &Sought) -> Result<Self, String> {
-        let folder = path
+    fn of(file: &Value, files: &ComposeFiles, sought: &Sought) -> Result<Self, String> {
+        let folder = files.all[0]
             .parent()
             .and_then(Path::file_name)
             .unwrap_or_default()
@@ -266,41 +288,48 @@ impl Project {
         } else {
             std::env::var("COMPOSE_PROFILES").unwrap_or_default()
         };
-        let services = Service::all(file, &name, &Vec::from_iter(profiles.split(',')));
-        if !(1..=lab::MAX_NODES.into()).contains(&services.len()) {
-            return Err(format!(
-                "it has {} containers, and a lab runs 1 to {}",
-                services.len(),
-                lab::MAX_NODES
-            ));
+        let mut services = Service::all(file, &name, &Vec::from_iter(profiles.split(',')));
+        let mut left_out = keys::left_out(file, keys::OF_FILE);
+        if services.is_empty() {
+            services = Service::all(file, &name, &["*"]);
+            left_out.push("profiles, of which none is active".to_owned());
+        }
+        if services.is_empty() {
+            return Err("it has 0 containers".to_owned());
         }
         let mut parts = Vec::from_iter(services.iter().map(|it| Part::new(it, &services, file)));
         roles::assign(&mut parts, sought)?;
         parts.sort_by_key(|it| it.role);
-        network::allot(&mut parts, file)?;
-        mounts::lay_out(&mut parts);
-        let is_alone = parts.iter().filter(|it| it.role != Role::Other).count() == 1;
+        network::allot(&mut parts, file);
         let usual = sought
             .members
             .iter()
             .all(|it| !it.contains(':'))
             .then_some(sought.port);
         let mut project = Self {
-            path: path.to_owned(),
+            files: files.clone(),
+            sought: sought.clone(),
             usual,
             parts,
-            left_out: Vec::new(),
+            left_out,
+            dropped: Vec::new(),
         };
-        let obstacles = Vec::from_iter(
-            project
-                .parts
-                .iter()
-                .map(|it| it.obstacle(is_alone && it.role == Role::Member)),
-        );
-        project.leave_out(obstacles).map(|()| project)
+        project.leave_out(project.parts.iter().map(Part::obstacle).collect())?;
+        project.fit(lab::MAX_NODES.into()).map(|()| project)
     }
 
-    /// Leaves out the containers that have an obstacle, and those that wait for them. Fails if the system needs one.
+    /// Leaves out the services for which a lab of this size has no nodes.
+    fn fit(&mut self, nodes: usize) -> Result<(), String> {
+        let count = self.parts.len();
+        let why = || {
+            format!(
+                "the lab has {nodes} nodes, and the file {count} containers, each of which needs one"
+            )
+        };
+        self.leave_out((0..count).map(|at| (at >= nodes).then(why)).collect())
+    }
+
+    /// Leaves out the containers that have an obstacle, and those outside the system that wait for them. Fails if one is vital.
     fn leave_out(&mut self, obstacles: Vec<Option<String>>) -> Result<(), String> {
         let names = self.parts.iter().map(|it| it.service.name.clone());
         for (name, why) in Vec::from_iter(
@@ -308,11 +337,10 @@ impl Project {
                 .zip(obstacles)
                 .filter_map(|(name, why)| Some((name, why?))),
         ) {
-            for part in self
-                .parts
-                .extract_if(.., |it| it.service.name == name || it.needs.contains(&name))
-            {
-                if part.role != Role::Other {
+            for part in self.parts.extract_if(.., |it| {
+                it.service.name == name || it.role == Role::Other && it.needs.contains(&name)
+            }) {
+                if part.is_vital() {
                     return Err(format!("{name}: {why}"));
                 }
                 let why = if part.service.name == name {
@@ -321,17 +349,17 @@ impl Project {
                     format!("it waits for {name}")
                 };
                 self.left_out
-                    .push(format!("{} ({why})", part.service.label()));
+                    .push(format!("the service {} ({why})", part.service.label()));
             }
         }
         Ok(())
     }
 
-    /// Unpacks the images. `tell` hears of work that takes time.
+    /// Unpacks the images, and lays out the volumes. `tell` hears of work that takes time.
     pub(crate) fn fetch(&mut self, tell: &dyn Fn(&str)) -> Result<(), Failure> {
         let (mut images, mut obstacles) = (BTreeMap::new(), Vec::new());
         for part in &mut self.parts {
-            let source = source(&part.service, &self.path).map_err(image::Error::Refused);
+            let source = source(&part.service, &self.files.all[0]).map_err(image::Error::Refused);
             let got = source.and_then(|it| {
                 Ok((
                     it.clone(),
@@ -358,28 +386,26 @@ impl Project {
                 .filter(|it| has(*it) && has(part.port) && !members::resembles(part.port, *it))
                 .unwrap_or(part.port);
         }
-        let path = self.path.clone();
-        let refused = |why| Failure::usage(format!("{}: {why}", path.display()));
-        self.leave_out(obstacles).map_err(refused)?;
-        self.leave_out(self.unchecked()).map_err(refused)
+        self.leave_out(obstacles)
+            .map_err(|why| Failure::usage(format!("{}: {why}", self.files)))?;
+        self.settle();
+        Ok(())
     }
 
-    /// Returns for each container whether it waits for the health of one that has no check.
-    fn unchecked(&self) -> Vec<Option<String>> {
-        let of = |part: &Part| {
-            let is_awaited = |it: &Part| {
-                part.service.dependencies().get(&it.service.name) == Some(&Condition::Healthy)
-            };
-            let other = self
-                .parts
-                .iter()
-                .find(|it| is_awaited(it) && it.health_check().is_none())?;
-            Some(format!(
-                "depends_on: {} has no health check, so it is never healthy",
-                other.service.name
-            ))
-        };
-        self.parts.iter().map(of).collect()
+    /// Decides what depends on the images.
+    fn settle(&mut self) {
+        let unchecked = self.parts.iter().filter(|it| it.health_check().is_none());
+        for name in Vec::from_iter(unchecked.map(|it| it.service.name.clone())) {
+            for part in &mut self.parts {
+                if part.service.dependencies().get(&name) == Some(&Condition::Healthy) {
+                    part.service.drop_condition(&name);
+                    part.carried.lost.push(format!(
+                        "depends_on.{name}.condition, because {name} has no health check"
+                    ));
+                }
+            }
+        }
+        mounts::lay_out(&mut self.parts, self.sought.strikes_disks);
     }
 
     /// Returns the number of members, of members and companions, and of all containers.
@@ -417,24 +443,31 @@ impl Project {
             (Role::SetUp, "set-up"),
             (Role::Other, "running beside them"),
         ];
-        words.into_iter().filter_map(line).collect()
+        self.files
+            .remark()
+            .into_iter()
+            .chain(words.into_iter().filter_map(line))
+            .collect()
     }
 
     /// Says what the lab leaves out of the file, if anything.
     pub(crate) fn lost(&self) -> Option<String> {
         let mut lost: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
         for part in &self.parts {
-            let is_apart = !part
-                .service
-                .networks()
+            let own = part.service.networks();
+            let is_apart = self
+                .parts
                 .iter()
-                .any(|it| self.parts[0].service.networks().contains(it));
+                .any(|other| !other.service.networks().iter().any(|it| own.contains(it)));
+            // All servers get the signal of the first.
+            let has_own_signal = part.service.stop_signal() != self.parts[0].service.stop_signal();
             for what in part
                 .carried
                 .lost
                 .iter()
                 .map(String::as_str)
                 .chain(is_apart.then_some("the separation of networks"))
+                .chain(has_own_signal.then_some("stop_signal"))
             {
                 lost.entry(what).or_default().insert(&part.service.name);
             }
@@ -442,8 +475,7 @@ impl Project {
         let keys = lost
             .into_iter()
             .map(|(what, of)| format!("{what} ({})", Vec::from_iter(of).join(" ")));
-        let all =
-            Vec::from_iter(keys.chain(self.left_out.iter().map(|it| format!("the service {it}"))));
+        let all = Vec::from_iter(keys.chain(self.left_out.iter().cloned()));
         (!all.is_empty()).then(|| format!("left out of the Compose file: {}", all.join("; ")))
     }
 }

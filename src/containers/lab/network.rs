@@ -20,7 +20,7 @@ const HOST: (&str, &str) = ("host.docker.internal", "host-gateway");
 pub(super) const RESET: &str = "PATH=$PATH:/usr/sbin:/sbin; { ip route flush proto 77; ip addr flush label eth0:c; nft delete table ip compose; } 2>/dev/null; true\n";
 
 /// Gives an address to each container that has none, if the file names the subnet of its network. Servers may admit only that.
-pub(super) fn allot(all: &mut [Part], file: &Value) -> Result<(), String> {
+pub(super) fn allot(all: &mut [Part], file: &Value) {
     let mut taken = BTreeSet::from_iter(all.iter().flat_map(|it| it.addresses.clone()));
     for part in all {
         let free = |network: &String| {
@@ -35,19 +35,16 @@ pub(super) fn allot(all: &mut [Part], file: &Value) -> Result<(), String> {
                 .map(|it| Ipv4Addr::from(first & !rest | it))
                 .find(|it| !taken.contains(it) && !is_of_lab(it))
         };
+        let own = part.addresses.extract_if(.., |it| is_of_lab(it));
+        part.carried
+            .lost
+            .extend(own.map(|it| format!("ipv4_address: {it}, which is in the lab's own network")));
         if part.addresses.is_empty() {
             part.addresses
                 .extend(part.service.networks().iter().find_map(free));
             taken.extend(&part.addresses);
         }
-        if let Some(address) = part.addresses.iter().find(|it| is_of_lab(it)) {
-            return Err(format!(
-                "{}: ipv4_address: {address} is in the lab's own network; choose another subnet",
-                part.service.name
-            ));
-        }
     }
-    Ok(())
 }
 
 fn is_of_lab(address: &Ipv4Addr) -> bool {
@@ -64,6 +61,14 @@ fn address((part, node): (&Part, &Node)) -> String {
     part.addresses
         .first()
         .map_or(node.address.clone(), ToString::to_string)
+}
+
+/// Returns the command that adds rules for outgoing packets. What they lead from loopback to a `device` comes `from` this address.
+fn translation(rules: &str, device: &str, from: &str) -> String {
+    format!(
+        "echo 'table ip compose {{\nchain out {{ type nat hook output priority -100\n{rules}}}\n\
+         chain away {{ type nat hook postrouting priority 100\nip saddr 127.0.0.0/8 oifname {device} snat to {from}\n}}\n}}' | nft -f -\n"
+    )
 }
 
 impl Network<'_> {
@@ -142,14 +147,47 @@ impl Network<'_> {
             }
         }
         if !rules.is_empty() {
-            _ = writeln!(
-                script,
-                "echo 'table ip compose {{\nchain out {{ type nat hook output priority -100\n{rules}}}\n\
-                 chain away {{ type nat hook postrouting priority 100\nip saddr 127.0.0.0/8 oifname br0 snat to {}\n}}\n}}' | nft -f -",
-                self.clients
-            );
+            script += &translation(&rules, "br0", self.clients);
         }
         script
+    }
+
+    /// Returns the lines of a script that lead from a node's `localhost` to the known ports of the containers whose network it should share.
+    fn neighbours(&self, own: (&Part, &Node)) -> String {
+        let ports = |part: &Part| {
+            let listed = ["ports", "expose"]
+                .into_iter()
+                .flat_map(|it| part.service.ports(it))
+                .map(|it| it.0);
+            match part.role {
+                Role::Member => vec![part.port],
+                _ => listed.collect(),
+            }
+        };
+        let mut rules = String::new();
+        for it in self
+            .all
+            .iter()
+            .filter(|it| it.0.service.loopback() == own.0.service.loopback())
+        {
+            for port in ports(it.0)
+                .into_iter()
+                .filter(|it| !ports(own.0).contains(it))
+            {
+                _ = writeln!(
+                    rules,
+                    "ip daddr 127.0.0.0/8 tcp dport {port} dnat to {}",
+                    address(*it)
+                );
+            }
+        }
+        if rules.is_empty() {
+            return rules;
+        }
+        format!(
+            "echo 1 >/proc/sys/net/ipv4/conf/eth0/route_localnet\n{}",
+            translation(&rules, "eth0", &address(own))
+        )
     }
 
     /// Returns the script that prepares the node of a container.
@@ -174,7 +212,7 @@ impl Network<'_> {
         format!(
             "{RESET}set -e\n{addresses}ip route replace default via {gateway} proto 77 {route}\n\
              for half in 0 128; do ip route replace unreachable $half.0.0.0/1 proto 77; done\n{}",
-            self.script(&route, host)
+            self.script(&route, host) + &self.neighbours(own)
         )
     }
 

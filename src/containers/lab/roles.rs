@@ -9,6 +9,7 @@ use super::{Part, Role, Sought, service::Condition};
 use crate::containers::{
     inspect::Found,
     members::{self, Choice},
+    programs::Runs,
 };
 
 /// Words for a server that belongs to a system, but does not serve its data.
@@ -25,7 +26,7 @@ const COPIES: &str = "follower leader master primary replica secondary slave sta
 /// What a member should be like. It is dropped if no server is.
 type Wish<'a> = &'a dyn Fn(&Part, &Found) -> bool;
 
-fn has_word(text: &str, words: &str) -> bool {
+pub(super) fn has_word(text: &str, words: &str) -> bool {
     members::words(text).any(|word| words.split(' ').any(|it| it == word))
 }
 
@@ -56,12 +57,57 @@ impl Part {
             return !roles.contains("broker");
         }
         has_word(&self.title(), HELPERS)
-            || ["-sentinel ", "--configsvr", "--shardsvr"]
-                .iter()
-                .any(|it| (self.command() + " ").contains(it))
+            || self.runs(sought.port) == Runs::Helper
             || COORDINATORS
                 .iter()
                 .any(|it| it.0 != sought.port && has_word(&self.service.name, it.1))
+    }
+
+    /// Returns what it runs. The command of its image counts once that is fetched.
+    pub(super) fn runs(&self, usual: u16) -> Runs {
+        let whole = self
+            .image
+            .as_ref()
+            .map(|it| self.carried.container.argv(&it.1).join(" "));
+        Runs::of(&whole.unwrap_or_else(|| self.command()), usual)
+    }
+
+    /// Returns whether it serves no data, even if it has the client port.
+    fn has_no_data(&self, usual: u16) -> bool {
+        match self.runs(usual) {
+            Runs::Helper | Runs::Nothing => true,
+
+            Runs::Unknown if has_word(&self.service.name, "sentinel") => {
+                !has_word(&self.service.name, COPIES)
+            }
+            _ => has_word(&self.service.name, "arbiter"),
+        }
+    }
+
+    /// Returns whether it is a server that is told to copy the data of another container.
+    fn copies(&self, other: &Self, usual: u16) -> bool {
+        const BEFORE: &str = r#"(?i:replicaof|slaveof|(?:master|primary)_host|(?:pg_basebackup|primary_conninfo).*(?:-h|host))[\s="']+"#;
+        let runs = self.runs(usual);
+        (runs == Runs::Server || runs == Runs::Unknown && self.command().starts_with('-'))
+            && (self.names(other, BEFORE, r"(?:[^\w.-]|$)")
+                || other.runs(usual) == Runs::Server && self.calls(other) && other.calls(self))
+    }
+
+    /// Returns whether only its answer can tell that this container is a member, which it is not taken for.
+    pub(super) fn may_serve(&self, sought: &Sought) -> bool {
+        let has_volume = self.carried.mounts.iter().any(|it| it.is_writable)
+            || self
+                .image
+                .iter()
+                .any(|it| !self.carried.container.all_volumes(&it.1).is_empty());
+        matches!(self.role, Role::Companion | Role::Other)
+            && !self.is_wanted
+            && !self.has_no_data(sought.port)
+            && (self.runs(sought.port) == Runs::Server
+                || (has_volume || self.title().contains(sought.stem()))
+                    && !self.is_helper(sought)
+                    && !has_word(&self.title(), TOOLS)
+                    && !members::is_proxy(&self.service.found(false)))
     }
 
     fn named_in<'a>(&self, names: &'a [String]) -> Option<&'a String> {
@@ -156,14 +202,24 @@ fn is_chosen(choice: &Choice, one: &Found) -> bool {
 /// Returns the members: those that the user has named, or else those chosen among the likeliest servers, with their peers.
 fn members(all: &[Part], found: &[Found], sought: &Sought) -> Result<Choice, String> {
     let mut pool = Vec::from_iter(all.iter().zip(found));
-    let stem = sought.system.get(..5).unwrap_or(&sought.system);
+    let stem = sought.stem();
     let has_port =
         |it: &Found| it.publishes(sought.port) || it.exposed_ports().contains(&sought.port);
-    let wishes: [Wish<'_>; 4] = [
+    let has_server = pool.iter().any(|(it, found)| {
+        !it.has_no_data(sought.port)
+            && !is_set_up(it, all)
+            && (has_port(found)
+                || it.runs(sought.port) == Runs::Server
+                || it.title().contains(stem) && !has_word(&it.title(), TOOLS))
+    });
+    let wishes: [Wish<'_>; 5] = [
         &|it, _| !is_set_up(it, all) && !it.is_wanted,
+        &|it, _| !has_server || !it.has_no_data(sought.port),
         &|it, found| found.publishes(sought.port) || !it.is_helper(sought),
         &|it, found| has_port(found) || !has_word(&it.title(), TOOLS),
-        &|it, found| has_port(found) || it.title().contains(stem),
+        &|it, found| {
+            has_port(found) || it.title().contains(stem) || it.runs(sought.port) == Runs::Server
+        },
     ];
     let is_wished = |pool: &[(&Part, &Found)], wish: Wish<'_>| {
         pool.iter()
@@ -203,6 +259,19 @@ fn members(all: &[Part], found: &[Found], sought: &Sought) -> Result<Choice, Str
         if !is_chosen(&choice, one) && choice.members.iter().any(is_peer) {
             choice.members.push(one.clone());
         }
+    }
+    let is_linked = |choice: &Choice, part: &Part| {
+        let mut chosen = all.iter().zip(found).filter(|it| is_chosen(choice, it.1));
+        sought.members.is_empty()
+            && !part.is_wanted
+            && !is_set_up(part, all)
+            && !part.has_no_data(sought.port)
+            && chosen.any(|it| part.copies(it.0, sought.port) || it.0.copies(part, sought.port))
+    };
+    while let Some((_, one)) = all.iter().zip(found).find(|it| {
+        !is_chosen(&choice, it.1) && !members::is_proxy(it.1) && is_linked(&choice, it.0)
+    }) {
+        choice.members.push(one.clone());
     }
     Ok(choice)
 }

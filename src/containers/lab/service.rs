@@ -11,13 +11,11 @@ use std::{
 use image::Container;
 use serde_json::{Value, json};
 
-use super::mounts::{Mount, Source};
+use super::{
+    keys::{OF_SERVICE, left_out},
+    mounts::{Mount, Source},
+};
 use crate::containers::inspect::Found;
-
-/// The keys that are carried over, and those that mean nothing in a lab.
-const KNOWN: &str = "build command configs container_name depends_on deploy domainname entrypoint environment expose extra_hosts \
-    healthcheck hostname image init labels links logging networks platform ports profiles pull_policy restart scale secrets stdin_open \
-    stop_signal tmpfs tty user volumes working_dir";
 
 /// One container of a service.
 #[derive(Debug, Clone)]
@@ -256,13 +254,46 @@ impl Service {
         let names = keys(said)
             .cloned()
             .chain(texts(said))
-            .chain(self.links().into_iter().map(|it| it.0));
+            .chain(self.links().into_iter().map(|it| it.0))
+            .chain(self.lenders().into_iter().map(|it| it.0));
         let condition = |name: String| match said[&name]["condition"].as_str() {
             Some("service_healthy") => (name, Condition::Healthy),
             Some("service_completed_successfully") => (name, Condition::Completed),
             _ => (name, Condition::Started),
         };
         names.map(condition).collect()
+    }
+
+    /// Returns whether it starts only if this dependency meets its condition.
+    pub(super) fn requires(&self, name: &str) -> bool {
+        self.said["depends_on"][name]["required"] != false
+    }
+
+    /// Lets it wait only for the start of a dependency that has a condition.
+    pub(super) fn drop_condition(&mut self, name: &str) {
+        self.said["depends_on"][name]["condition"].take();
+    }
+
+    /// Returns the names under `volumes_from`, each with whether it may write their volumes.
+    pub(super) fn lenders(&self) -> Vec<(String, bool)> {
+        let one = |said: String| {
+            let name = said.trim_end_matches(":ro").trim_end_matches(":rw");
+            (
+                name.trim_start_matches("service:").to_owned(),
+                !said.ends_with(":ro"),
+            )
+        };
+        texts(&self.said["volumes_from"])
+            .into_iter()
+            .map(one)
+            .collect()
+    }
+
+    /// Returns a name that all containers with the same loopback interface have.
+    pub(super) fn loopback(&self) -> String {
+        self.text("network_mode")
+            .filter(|it| it == "host" || it.contains(':'))
+            .unwrap_or_else(|| format!("service:{}", self.label()))
     }
 
     /// Returns whether an engine would start it again after a failure.
@@ -365,11 +396,14 @@ impl Service {
         container.hostname = self.host_names().into_iter().next();
         container.env = pairs(&said["environment"], &['=']);
         container.hosts = pairs(&said["extra_hosts"], &['=', ':']);
-        let paths = texts(&said["tmpfs"]).into_iter();
-        container.tmpfs = paths
-            .filter_map(|it| Some(it.split(':').next()?.to_owned()))
-            .collect();
-        items(&said["volumes"]).iter().for_each(|it| all.mount(it));
+        for entry in texts(&said["tmpfs"]) {
+            let (path, options) = entry.split_once(':').unwrap_or((&entry, ""));
+            all.container.tmpfs.push(path.to_owned());
+            all.drop_options("tmpfs", options, "rw exec nosuid nodev");
+        }
+        items(&said["volumes"])
+            .iter()
+            .for_each(|it| all.mount(it, file));
         for (key, folder) in [("secrets", "/run/secrets"), ("configs", "/")] {
             for entry in items(&said[key]) {
                 let name = text(&entry["source"])
@@ -380,56 +414,89 @@ impl Service {
                 let content = text(&said["content"])
                     .or_else(|| std::env::var(text(&said["environment"])?).ok());
                 match (text(&said["file"]), content) {
-                    (Some(from), _) => all.bind(from, &to, false),
+                    (Some(from), _) => {
+                        // Compose cannot apply these to a file of the machine either.
+                        let dropped = ["mode", "uid", "gid"]
+                            .into_iter()
+                            .filter(|it| !entry[it].is_null());
+                        all.lost.extend(dropped.map(|it| format!("{key}.{it}")));
+                        all.bind(from, &to, false);
+                    }
                     (None, Some(content)) => {
+                        let number = |key: &str, radix| {
+                            entry[key]
+                                .as_u64()
+                                .and_then(|it| it.try_into().ok())
+                                .or_else(|| {
+                                    u32::from_str_radix(
+                                        entry[key].as_str()?.trim_start_matches("0o"),
+                                        radix,
+                                    )
+                                    .ok()
+                                })
+                        };
+                        let usual = if content.starts_with("#!") {
+                            0o555
+                        } else {
+                            0o444
+                        };
+                        let access = [("mode", 8, usual), ("uid", 10, 0), ("gid", 10, 0)].map(
+                            |(name, radix, usual)| {
+                                number(name, radix).unwrap_or_else(|| {
+                                    all.lost.extend(
+                                        (!entry[name].is_null()).then(|| format!("{key}.{name}")),
+                                    );
+                                    usual
+                                })
+                            },
+                        );
                         all.mounts
-                            .push(Mount::new(Source::Text(content), &to, false))
+                            .push(Mount::new(Source::Text(content, access), &to, false));
                     }
                     (None, None) => all.lost.push(format!("{key}: {name}, which is not a file")),
                 }
             }
         }
-        let unknown = |value, known: &'static str| {
-            keys(value).filter(move |it| known.split(' ').all(|known| known != *it))
-        };
-        all.lost.extend(unknown(said, KNOWN).cloned());
-        all.lost.extend(
-            unknown(&said["deploy"], "mode replicas restart_policy")
-                .map(|it| format!("deploy.{it}")),
-        );
-        for network in self.networks() {
-            all.lost
-                .extend(unknown(&said["networks"][network], "aliases ipv4_address").cloned());
+        all.lost.extend(left_out(said, OF_SERVICE));
+        if texts(&said["ports"])
+            .iter()
+            .any(|it| it.contains('/') && !it.ends_with("/tcp"))
+        {
+            all.lost.push("ports.protocol".to_owned());
         }
         all
     }
 }
 
 impl Carried {
-    /// Adds an entry of `volumes`.
-    fn mount(&mut self, said: &Value) {
-        let (source, target, is_writable) = match text(said) {
+    /// Names the options of a list with commas that are not `carried`.
+    fn drop_options(&mut self, key: &str, options: &str, carried: &str) {
+        let names = options.split(',').filter_map(|it| it.split('=').next());
+        let dropped =
+            names.filter(|name| !name.is_empty() && carried.split(' ').all(|it| it != *name));
+        self.lost.extend(dropped.map(|it| format!("{key}.{it}")));
+    }
+
+    /// Adds an entry of `volumes`. `file` is the whole configuration.
+    fn mount(&mut self, said: &Value, file: &Value) {
+        let [source, target, options] = match text(said) {
             Some(short) => match Vec::from_iter(short.splitn(3, ':'))[..] {
-                [source, target, mode] => (
-                    source.to_owned(),
-                    target.to_owned(),
-                    !mode.split(',').any(|it| it == "ro"),
-                ),
-                [source, target] if target.starts_with('/') => {
-                    (source.to_owned(), target.to_owned(), true)
-                }
-                _ => (
-                    String::new(),
-                    String::from_iter(short.split(':').next()),
-                    true,
-                ),
-            },
+                [source, target, options] => [source, target, options],
+                [source, target] if target.starts_with('/') => [source, target, ""],
+                [target, options] => ["", target, options],
+                _ => ["", &short, ""],
+            }
+            .map(str::to_owned),
             None => {
-                let [source, target] =
-                    ["source", "target"].map(|key| text(&said[key]).unwrap_or_default());
-                (source, target, said["read_only"] != true)
+                [text(&said["source"]), text(&said["target"]), None].map(Option::unwrap_or_default)
             }
         };
+        let target = format!("/{}", target.trim_matches('/'));
+        self.drop_options("volumes", &options, "ro rw");
+        let is_writable = said["read_only"] != true && options.split(',').all(|it| it != "ro");
+        self.container
+            .read_only
+            .extend((!is_writable).then(|| target.clone()));
         if said["type"] == "tmpfs" {
             self.container.tmpfs.push(target);
         } else if source.starts_with('/') {
@@ -437,8 +504,40 @@ impl Carried {
         } else if source.is_empty() {
             self.container.volumes.push(target);
         } else {
-            self.mounts
-                .push(Mount::new(Source::Volume(source), &target, is_writable));
+            let (volume, key) = (
+                &file["volumes"][&source],
+                format!("volumes.{source}.driver_opts"),
+            );
+            let (driver, within) = (&volume["driver_opts"], text(&said["volume"]["subpath"]));
+            let (options, is_memory) = (
+                text(&driver["o"]).unwrap_or_default(),
+                driver["type"] == "tmpfs" || driver["type"] == "ramfs",
+            );
+            let folder = text(&driver["device"])
+                .filter(|it| it.starts_with('/') && options.split(',').any(|it| it == "bind"));
+            let carried: &[&str] = if is_memory || folder.is_some() {
+                self.drop_options(&format!("{key}.o"), &options, "bind rw");
+                &["type|device|o"]
+            } else {
+                &[]
+            };
+            self.lost.extend(
+                left_out(driver, carried)
+                    .iter()
+                    .map(|it| format!("{key}.{it}")),
+            );
+            let path = |whole: String| PathBuf::from_iter([whole].into_iter().chain(within));
+            match folder {
+                Some(folder) => self.bind(path(folder).display().to_string(), &target, is_writable),
+                None => self.mounts.push(Mount {
+                    is_memory,
+                    ..Mount::new(
+                        Source::Volume(path(text(&volume["name"]).unwrap_or(source))),
+                        &target,
+                        is_writable,
+                    )
+                }),
+            }
         }
     }
 

@@ -17,11 +17,30 @@ fn read_as(system: &str, port: u16, members: &[&str], services: &str) -> Result<
         members: members.iter().map(|it| (*it).to_owned()).collect(),
         ..Sought::default()
     };
-    Project::of(
-        &serde_yaml::from_str(&file).unwrap(),
-        "/My.Shop/compose.yaml".as_ref(),
-        &sought,
+    of(&file, &sought)
+}
+
+fn of(file: &str, sought: &Sought) -> Result<Project, String> {
+    let files = ComposeFiles {
+        all: vec!["/My.Shop/compose.yaml".into()],
+        unnamed: None,
+    };
+    let mut project = Project::of(&serde_yaml::from_str(file).unwrap(), &files, sought)?;
+    project.settle();
+    Ok(project)
+}
+
+fn whole(file: &str, strikes_disks: bool) -> Project {
+    of(
+        file,
+        &Sought {
+            system: "redis".to_owned(),
+            port: 6379,
+            strikes_disks,
+            ..Sought::default()
+        },
     )
+    .unwrap()
 }
 
 fn read(services: &str) -> Project {
@@ -74,6 +93,19 @@ fn each_service_gets_its_role() {
             "members: n1 is main:6379, n2 is replica:6379; companions: n3 is watch-1, n4 is watch-2; running beside them: ui",
         ),
         (
+            "redis",
+            6379,
+            "a: { image: redis, ports: [6379] }, b: { image: redis, ports: [6379], command: sh -c 'cp /s /t; exec redis-sentinel /t' }, \
+           witness: { image: other, command: valkey-server --port 7001 --replicaof a 6379 }, far: { image: other, command: valkey-server --port 7500 }",
+            "members: n1 is a:6379, n2 is witness:7001; companions: n3 is b, n4 is far",
+        ),
+        (
+            "redis",
+            6379,
+            "eye: { image: redis, ports: [6379], command: redis-server s --sentinel }, store: { image: own, command: redis-server --port 7000 }",
+            "members: n1 is store:7000; companions: n2 is eye",
+        ),
+        (
             "patroni",
             5432,
             "etcd1: { image: patroni, command: etcd }, etcd2: { image: patroni, command: etcd }, haproxy: { image: patroni, ports: [5000] }, \
@@ -116,12 +148,12 @@ fn each_service_gets_its_role() {
 #[test]
 fn what_a_lab_cannot_do_is_refused_or_named() {
     let project = read(
-        "db: { image: redis, ports: [6379], volumes: ['/dev/null:/x'], secrets: [far], deploy: { replicas: 1, resources: {} } }, \
+        "db: { image: redis, ports: [6379], volumes: ['/dev/null:/x'], secrets: [far], deploy: { replicas: 1, resources: { limits: { cpus: 1 } } } }, \
          app: { image: app, network_mode: host }, web: { image: web, depends_on: [app] }",
     );
     let lost = project.lost().unwrap();
     for part in [
-        "deploy.resources (db)",
+        "deploy.resources.limits.cpus (db)",
         "secrets: far",
         "the mount of /dev/null",
         "the service app (network_mode: host",
@@ -132,18 +164,8 @@ fn what_a_lab_cannot_do_is_refused_or_named() {
     for (members, services, why) in [
         (
             &[][..],
-            "db: { image: redis, scale: 2, network_mode: host }",
-            "db: network_mode: host",
-        ),
-        (
-            &[],
             "db: { image: redis, depends_on: [db] }",
             "waits for itself",
-        ),
-        (
-            &[],
-            "db: { image: redis, networks: { net: { ipv4_address: 10.77.0.9 } } }",
-            "the lab's own network",
         ),
         (&[], "db: { image: redis, scale: 0 }", "it has 0 containers"),
         (
@@ -156,8 +178,17 @@ fn what_a_lab_cannot_do_is_refused_or_named() {
         let said = read_as("redis", 6379, members, services).err().unwrap();
         assert!(said.contains(why), "{said}");
     }
-    let unchecked = read("a1: { image: redis }, a2: { image: redis, depends_on: { a1: { condition: service_healthy } } }").unchecked();
-    assert!(unchecked[0].is_none() && unchecked[1].is_some());
+    let project = read(
+        "a1: { image: redis, network_mode: host }, \
+         a2: { image: redis, depends_on: { a1: { condition: service_healthy } }, networks: { net: { ipv4_address: 10.77.0.9 } } }",
+    );
+    assert_eq!(project.parts[0].carried.lost, ["network_mode"]);
+    let second = &project.parts[1];
+    assert_eq!(second.service.dependencies()["a1"], Condition::Started);
+    assert_eq!(
+        (second.addresses[0].octets(), second.carried.lost.len()),
+        ([172, 20, 0, 2], 2)
+    );
 }
 
 #[test]
@@ -254,4 +285,106 @@ fn clients_log_in_as_the_file_says() {
             "{service}"
         );
     }
+}
+
+#[test]
+fn a_key_is_named_at_any_depth_unless_it_is_carried_over() {
+    let project = whole(
+        "{ x-own: 1, new: { deep: 1 }, networks: { n: { internal: true, driver: bridge } }, configs: { c: { content: a }, f: { file: /etc/passwd } }, \
+           volumes: { ram: { driver_opts: { type: tmpfs, o: size=1m } }, nfs: { driver: far, driver_opts: { type: nfs } } }, \
+           services: { db: { image: redis, x-own: 1, environment: { a.b: c }, healthcheck: { test: [CMD, a], new: [{ deep: 1 }] }, tmpfs: '/t:noexec', \
+             configs: [{ source: c, mode: '0400', uid: '7' }, { source: c, target: /d, mode: 256 }, { source: f, gid: '7' }], \
+             volumes: ['ram:/ram', 'nfs:/nfs:ro,nocopy', { type: bind, source: /no, target: /b, bind: { propagation: shared } }] } } }",
+        false,
+    );
+    assert_eq!(
+        BTreeSet::from_iter(project.left_out.iter().map(String::as_str)),
+        ["networks.n.internal", "new.deep", "volumes.nfs.driver"].into()
+    );
+    let Carried {
+        container,
+        mounts,
+        lost,
+    } = &project.parts[0].carried;
+    assert_eq!(
+        *lost,
+        [
+            "tmpfs.noexec",
+            "volumes.ram.driver_opts.o.size",
+            "volumes.nocopy",
+            "volumes.nfs.driver_opts.type",
+            "configs.gid",
+            "healthcheck.new.deep",
+            "volumes.bind.propagation"
+        ]
+    );
+    assert_eq!(container.tmpfs, ["/t", "/ram"]);
+    assert_eq!(container.read_only, ["/nfs"]);
+    for access in [[0o400, 7, 0], [0o400, 0, 0]] {
+        assert!(
+            mounts
+                .iter()
+                .any(|it| it.from == Source::Text("a".to_owned(), access))
+        );
+    }
+}
+
+#[test]
+fn subpaths_are_apart_and_lie_within_their_volume() {
+    let members = String::from_iter([1, 2].map(|n| format!("db{n}: {{ image: redis, volumes: [{{ source: all, target: /data, volume: {{ subpath: p{n} }} }}] }}, ")));
+    assert!(
+        read(&members)
+            .parts
+            .iter()
+            .all(|it| it.carried.container.volumes == ["/data"])
+    );
+    let project = read(&(members + "init: { image: tool, volumes: ['all:/data'] }"));
+    let [one, two, all] =
+        [0, 1, 2].map(|it| project.parts[it].carried.container.binds["/data"].clone());
+    assert_eq!([one, two], [format!("{all}/p1"), format!("{all}/p2")]);
+}
+
+#[test]
+fn disk_faults_get_a_shared_volume_only_if_it_has_the_data() {
+    let file = "services: { db: { image: redis, scale: 2, command: redis-server --dir /srv/a, volumes: ['all:/srv', 'keys:/keys'] } }";
+    for (strikes_disks, shared) in [(false, &["/keys", "/srv"][..]), (true, &["/keys"])] {
+        let project = whole(file, strikes_disks);
+        assert_eq!(project.lost().is_some(), strikes_disks);
+        for part in project.parts {
+            assert_eq!(
+                Vec::from_iter(part.carried.container.binds.keys().map(String::as_str)),
+                shared
+            );
+        }
+    }
+}
+
+#[test]
+fn volumes_from_passes_volumes_on() {
+    let file = "services: { db: { image: redis, volumes_from: ['service:b:rw', 'c:ro', 'container:far'] }, \
+                a: { image: redis, command: 'true', volumes: [/data] }, b: { image: x, volumes_from: [a] }, c: { image: x, volumes: [/conf] } }";
+    let bound =
+        |project: &Project, at: usize| project.parts[at].carried.container.binds["/data"].clone();
+    let project = whole(file, false);
+    assert_eq!(bound(&project, 0), bound(&project, 1));
+    assert_eq!(project.parts[0].carried.container.read_only, ["/conf"]);
+    assert_eq!(
+        project.parts[0].carried.lost,
+        ["volumes_from: container:far"]
+    );
+    let project = whole(file, true);
+    assert_eq!(
+        project.parts[0].supply.taken,
+        [(bound(&project, 0), bound(&project, 1))]
+    );
+}
+
+#[test]
+fn only_what_the_file_leaves_open_is_asked() {
+    let project = read(
+        "a: { image: redis, ports: [6379], command: redis-server, depends_on: [used] }, b: { image: redis, ports: [6379], command: /start }, \
+         c: { image: own, volumes: ['c:/c'] }, used: { image: redis, command: redis-server --port 7500 }, shop: { image: shop }",
+    );
+    assert_eq!(project.doubtful(), ["b", "c"]);
+    assert!(read("db: { image: own, scale: 3 }").doubtful().is_empty());
 }

@@ -62,17 +62,22 @@ pub(super) fn up(project: &Composed) -> Result<Vec<Seen>, Error> {
     std::thread::scope(|scope| {
         for (at, it) in project.all.iter().enumerate() {
             let up = &up;
-            scope.spawn(move || match (up.attend(at, it), it.part.role) {
-                (Ok(()), _) => {}
-                (Err(error), Role::Other) => {
-                    up.seen()[at] = Seen {
-                        is_settled: true,
-                        is_done: true,
-                        trouble: Some(error.to_string()),
-                        ..Seen::default()
+            scope.spawn(move || {
+                match (
+                    up.attend(at, it),
+                    it.part.role == Role::Other || up.is_optional(it),
+                ) {
+                    (Ok(()), _) => {}
+                    (Err(error), true) => {
+                        up.seen()[at] = Seen {
+                            is_settled: true,
+                            is_done: true,
+                            trouble: Some(error.to_string()),
+                            ..Seen::default()
+                        }
                     }
+                    (Err(error), _) => _ = up.failure.set(error),
                 }
-                (Err(error), _) => _ = up.failure.set(error),
             });
         }
     });
@@ -105,6 +110,19 @@ impl Up<'_> {
         all.any(|it| it.part.service.dependencies().get(&own.part.service.name) == Some(&condition))
     }
 
+    /// Returns whether all that depend on a container say `required: false`.
+    fn is_optional(&self, own: &Placed) -> bool {
+        let name = &own.part.service.name;
+        let all = self.project.all.iter().map(|it| &it.part.service);
+        let mut waiting = all
+            .filter(|it| it.dependencies().contains_key(name))
+            .peekable();
+        own.part.role != Role::Member
+            && !own.part.is_wanted
+            && waiting.peek().is_some()
+            && waiting.all(|it| !it.requires(name))
+    }
+
     /// Waits for the dependencies of a container. Returns false if it need not start any more.
     fn may_start(&self, own: &Placed) -> Result<bool, Error> {
         for (at, other) in self.project.all.iter().enumerate() {
@@ -116,12 +134,36 @@ impl Up<'_> {
             else {
                 continue;
             };
+            // A copy of a volume must wait for the container that fills it.
+            let mounts = &own.part.carried.mounts;
+            let fills = other.part.role != Role::Member
+                && !own.part.supply.taken.is_empty()
+                && other
+                    .part
+                    .carried
+                    .mounts
+                    .iter()
+                    .any(|it| it.is_writable && mounts.iter().any(|own| own.from == it.from));
+            let until = Instant::now() + GRACE * u32::from(fills);
             loop {
                 let seen = self.seen()[at].clone();
                 match condition {
-                    Condition::Started if seen.has_started => break,
+                    Condition::Started
+                        if seen.has_started
+                            && (seen.listens
+                                || seen.is_done
+                                || seen.is_settled
+                                || Instant::now() >= until) =>
+                    {
+                        break;
+                    }
                     Condition::Healthy if seen.is_healthy => break,
                     Condition::Completed if seen.has_completed => break,
+                    _ if seen.is_settled
+                        && !own.part.service.requires(&other.part.service.name) =>
+                    {
+                        break;
+                    }
                     _ if seen.is_settled => {
                         return Err(own.error(
                             "cannot start",
@@ -189,6 +231,7 @@ impl Up<'_> {
                 ..Seen::default()
             };
             let is_retried = match role {
+                _ if self.is_optional(own) => false,
                 Role::Other => !is_late,
                 _ => {
                     own.part.service.restarts()
@@ -220,7 +263,11 @@ impl Up<'_> {
                     format!("{}:{}", own.node.address, own.part.port).parse::<SocketAddr>();
                 seen.listens = seen.listens
                     || address.is_ok_and(|it| TcpStream::connect_timeout(&it, AGAIN).is_ok());
-            } else if !seen.listens {
+            }
+            if !seen.listens
+                && (role != Role::Member
+                    || self.project.is_roll_call && began.elapsed() > GRACE / 6)
+            {
                 let said = remote
                     .run(&Command::script(LOOK, [""; 0]).root().idempotent())?
                     .text();
@@ -244,7 +291,8 @@ impl Up<'_> {
                     )
                 });
                 let is_needed = !seen.is_healthy && self.is_awaited(own, Condition::Healthy);
-                if is_needed && (is_missing || Instant::now() > until) {
+                let is_given_up = self.is_optional(own) && began.elapsed() > check.patience;
+                if is_needed && (is_missing || is_given_up || Instant::now() > until) {
                     return Err(own.error("is not healthy", seen.trouble.unwrap_or_default()));
                 }
                 due = (is_needed
@@ -294,7 +342,7 @@ impl Up<'_> {
         Ok(false)
     }
 
-    /// Returns an error with the last lines of a container's log.
+    /// Returns an error with the last lines of a container's log, and with what the lab has left out.
     fn failed(&self, own: &Placed, what: &str) -> Error {
         let last = Command::script(
             r#"grep -Ev '^([[:space:]]*at |=== schism)' "$1" | tail -n 5"#,
@@ -306,7 +354,8 @@ impl Up<'_> {
             self.project
                 .remote(own)
                 .run(&last)
-                .map_or_else(|e| e.to_string(), |it| it.text()),
+                .map_or_else(|e| e.to_string(), |it| it.text())
+                + &String::from_iter(self.project.lost.iter().map(|it| format!("\n{it}"))),
         )
     }
 }

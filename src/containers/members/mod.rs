@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::inspect::Found;
+use super::{inspect::Found, programs::Runs};
 
 /// Words in the name of a service that prepares the system and then ends.
 const SET_UP: [&str; 6] = [
@@ -76,6 +76,9 @@ impl Choice {
         let lasting = or_else(lasting, &everything);
         // If there are only proxies, they are the system.
         let servers = or_else(those(&lasting, |found| !is_proxy(found)), &lasting);
+        let runs = |found: &Found| Runs::of(&found.command(), usual);
+        let has_server = servers.iter().any(|found| runs(found) == Runs::Server);
+        let servers = those(&servers, |found| !has_server || runs(found) != Runs::Helper);
         let usual_is_published = lasting.iter().any(|found| found.publishes(usual));
         let members = match &those(&servers, |found| found.publishes(usual))[..] {
             [] => unpublished(&servers, usual, usual_is_published),
@@ -88,7 +91,8 @@ impl Choice {
         let others = others.map(|found| {
             let why = match (has(&lasting, found), has(&servers, found)) {
                 (false, _) => "a set-up container",
-                (true, false) => "a proxy",
+                (true, false) if is_proxy(found) => "a proxy",
+                (true, false) => "no server of data",
                 (true, true) if !found.runs() => "not running",
                 (true, true) => "another service",
             };

@@ -1,14 +1,14 @@
 //! Prepares a system that its target does not start: in containers, under a supervisor, or from a Compose file in a lab.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use adapter::{AdapterTarget, Address, Attached};
 use control::{Cluster, Node, Remote as _, System};
 use subject::exit::Failure;
 
 use super::{
-    OURS, Provisioned, adapter_file, become_root, fresh_keys, have_tools, nodes, place,
-    plain_addresses, usual_port,
+    OURS, Provisioned, adapter_file, admit::one_each, become_root, fresh_keys, have_tools, nodes,
+    place, plain_addresses, usual_port,
 };
 use crate::{
     cluster::{
@@ -31,7 +31,7 @@ pub(super) fn contained(
     ui: &Ui,
 ) -> Result<Provisioned, Failure> {
     let usual = usual_port(entry, config)?;
-    containers::guard_password(config)?;
+
     let found = match &config.cluster.pods {
         Some(pods) => containers::pods::find(config, pods, usual, place()?, ui)?,
         None => containers::find(&config.cluster, usual, ui)?,
@@ -73,13 +73,19 @@ pub(super) fn composed(
         config.clone(),
     );
     project.fetch(&|line| ui.note(line))?;
-    project.cast().iter().for_each(|line| ui.note(line));
+    // An adapter's own calls cannot tell a server of its system from another.
+    let is_in_doubt = !entry.has_own_calls() && !project.doubtful().is_empty();
     project.complete(&mut config.target);
     if let Some(LabChoice::Nodes(count)) = &mut config.cluster.lab {
         *count = project.sizes()[2];
     }
     let (access, lab) = nodes(&config, ui, || Ok(()))?;
-    let housing = project.on(&access.connect()?)?;
+    let all = access.connect()?;
+    if is_in_doubt {
+        project = by_answers(project, usual_port(entry, &config)?, &mut config, &all, ui)?;
+    }
+    project.cast().iter().for_each(|line| ui.note(line));
+    let housing = project.on(&all)?;
     // A story counts majorities, and asks each of its nodes for data.
     let cluster = housing
         .cluster()
@@ -98,6 +104,39 @@ pub(super) fn composed(
     Ok(provisioned)
 }
 
+/// Reads the project again, with the containers that answer the client as its members.
+fn by_answers(
+    project: Project,
+    usual: u16,
+    config: &mut Config,
+    lab: &Cluster,
+    ui: &Ui,
+) -> Result<Project, Failure> {
+    ui.note(&format!(
+        "starting the containers once, to ask {} for data; --members saves this time",
+        project.doubtful().join(", ")
+    ));
+    let ask = |at: Address| {
+        let service = Space::on(
+            &config.target,
+            &[Node::new(at.to_string(), &at.host)],
+            vec![at],
+        )
+        .service()
+        .map_err(|e| e.message)?;
+        service
+            .system()
+            .await_healthy(lab, Duration::ZERO)
+            .map_err(|e| e.to_string())
+    };
+    let (members, dropped) = project.call_roll(lab, &ask)?;
+    config.cluster.members = members;
+    let mut project = Project::read(config, usual)?;
+    project.fetch(&|_| ())?;
+    project.dropped = dropped;
+    Ok(project)
+}
+
 /// Prepares a system that a supervisor runs on the user's hosts. Schism does not install the system, and does not touch its files.
 pub(super) fn supervised(
     entry: &RegisteredTarget,
@@ -109,9 +148,7 @@ pub(super) fn supervised(
     if entry.has_own_calls() {
         at = plain_addresses(config)?;
     }
-    if at.is_empty() {
-        containers::guard_password(config)?;
-    }
+
     let usual = usual_port(entry, config)?;
     let (access, lab) = nodes(config, ui, || Ok(()))?;
     let cluster = access.connect()?;
@@ -123,12 +160,7 @@ pub(super) fn supervised(
             port: described.port.unwrap_or(usual),
         }));
     }
-    if at.len() != cluster.nodes().len() {
-        return Err(Failure::usage(format!(
-            "target.at: give one address for each of the {} hosts, in their order, or none",
-            cluster.nodes().len()
-        )));
-    }
+    one_each(at.len(), cluster.nodes().len())?;
     let servers = Supervisors::find(described, &cluster, at.iter().map(|at| at.port), ui)?;
     if !described.allow_faults {
         ui.note("no faults are injected, because cluster.supervised.allow_faults is not set");

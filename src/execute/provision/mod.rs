@@ -1,5 +1,6 @@
 //! Step 1 of a run: creates or finds the nodes, and determines which system runs on them. Nothing is deployed yet.
 
+pub(super) mod admit;
 mod housed;
 mod later;
 
@@ -101,9 +102,7 @@ pub(crate) fn provision(
     config: &Config,
     ui: &Ui,
 ) -> Result<Provisioned, Failure> {
-    if let Some(name) = &config.unset {
-        return Err(Failure::usage(passwords::unset(name)));
-    }
+    admit::admit(entry, config)?;
     let mut found = by_source(entry, config, ui)?;
     found.cluster = described(found.cluster, config)?;
     if ownership::is_in_question(config) {
@@ -162,8 +161,7 @@ fn by_source(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provi
 }
 
 /// Starts the processes of the embedded store in a directory of their own.
-fn embedded(entry: &RegisteredTarget, config: &Config) -> Result<Provisioned, Failure> {
-    only_here(config, "the embedded store")?;
+pub(super) fn embedded(entry: &RegisteredTarget, config: &Config) -> Result<Provisioned, Failure> {
     let options: embedded::Options = entry.options(&config.target.options)?;
     let place = place()?;
     let launch = EmbeddedConfig {
@@ -204,8 +202,7 @@ fn place() -> Result<tempfile::TempDir, Failure> {
 }
 
 /// Starts the network between the copies of a user's program. The seed decides what happens to their messages.
-fn simulated(entry: &RegisteredTarget, config: &Config) -> Result<Provisioned, Failure> {
-    only_here(config, "your program")?;
+pub(super) fn simulated(entry: &RegisteredTarget, config: &Config) -> Result<Provisioned, Failure> {
     let options: program::Options = entry.options(&config.target.options)?;
     let seed = match config.run.seed {
         SeedChoice::Fixed(seed) => seed.derive("network").0,
@@ -320,9 +317,7 @@ pub(crate) fn usual_port(entry: &RegisteredTarget, config: &Config) -> Result<u1
 fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     let file = adapter_file(config)?;
     launchable(&file, &[])?;
-    if file.client().is_some() {
-        containers::guard_password(config)?;
-    }
+
     let (access, lab) = nodes(config, ui, || Ok(()))?;
     let cluster = access.connect()?;
     become_root(&cluster)?;
@@ -503,12 +498,7 @@ pub(crate) fn nodes(
         return Ok((hosts(config), None));
     }
     let (lab, owned) = match &cluster.lab {
-        None => {
-            return Err(Failure::usage(format!(
-                "{} needs nodes: create five on this machine with --lab 5 (as root), or specify your own with --node HOST",
-                config.target.adapter
-            )));
-        }
+        None => return Err(admit::no_nodes(config)),
         Some(LabChoice::Nodes(nodes)) => {
             let missing = needs::of_lab(needs::partitions(config));
             if !missing.is_empty() {

@@ -29,7 +29,7 @@ const MARK: &str = ".schism-workload";
 const LAB: &str = "/usr/lib/schism/";
 
 /// Returns whether a run depends on a user's word about the data. A built-in target itself tells its server where to keep it.
-pub(super) fn is_in_question(config: &Config) -> bool {
+pub(crate) fn is_in_question(config: &Config) -> bool {
     let is_adapter =
         registry::find(&config.target.adapter).is_some_and(|it| it.kind == TargetKind::Adapter);
     let strikes = config.faults.kinds().iter().any(|it| OF_DISKS.contains(it));

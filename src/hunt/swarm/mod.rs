@@ -257,13 +257,17 @@ impl Swarm {
     /// Says what the hunt cannot do in containers.
     pub(super) fn limits(&self) -> Option<String> {
         let kinds = Vec::from_iter(self.survey.faults.iter().map(|kind| kind.word()));
-        let instead = match &self.config.cluster.compose {
-            Some(file) => format!(
-                "hunt with --compose {} --lab {}",
-                file.display(),
+        let instead = match &self.config.cluster.compose[..] {
+            files @ [_, ..] => format!(
+                "hunt with {}--lab {}",
+                String::from_iter(
+                    files
+                        .iter()
+                        .map(|it| format!("--compose {} ", it.display()))
+                ),
                 self.survey.nodes.len()
             ),
-            None => "run the image in a lab (docs/guides/images.md)".to_owned(),
+            [] => "run the image in a lab (docs/guides/images.md)".to_owned(),
         };
         (self.config.source == NodeSource::Containers).then(|| {
             format!(

@@ -95,7 +95,7 @@ impl Search<'_> {
             .smallest()
             .filter(|it| it.story().is_none() && it.conditions().iter().all(is_local))
             && matches!(candidate.config()?.cluster.lab, Some(LabChoice::Nodes(2..)))
-            && candidate.config()?.cluster.compose.is_none()
+            && candidate.config()?.cluster.compose.is_empty()
         {
             candidate.set("cluster.lab", 1)?;
             self.experiment(candidate, "on a single node")?;

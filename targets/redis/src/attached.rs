@@ -30,6 +30,11 @@ impl ExternalServers for RunningServers {
     async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         let mut connection = self.access.own(node).await?;
         let said = Info::by(&mut connection, &["INFO", "server"]).await?;
+        if said.has("redis_mode", "sentinel") || said.has("server_mode", "sentinel") {
+            return Err(ConnectError::permanent(
+                "it is a sentinel, which has no data",
+            ));
+        }
         if said.is_clustered() && self.access.guide() != Guide::Cluster {
             return Err(ConnectError::permanent(
                 "it belongs to a Redis Cluster: add --set target.topology=cluster",

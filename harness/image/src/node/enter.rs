@@ -15,7 +15,7 @@ use rustix::{
     fs::{FileType, Gid, Mode, Uid},
     mount::{
         MountFlags, MountPropagationFlags, UnmountFlags, mount, mount_bind_recursive, mount_change,
-        unmount,
+        mount_remount, unmount,
     },
     process::pivot_root,
     thread::{self, CapabilitySet, UnshareFlags},
@@ -51,6 +51,8 @@ pub(super) struct Entry {
     pub(super) root: PathBuf,
     /// Their order puts a folder before those within it.
     pub(super) mounts: BTreeMap<PathBuf, Mount>,
+    /// The mounts that cannot be written.
+    pub(super) read_only: Vec<PathBuf>,
     pub(super) hostname: String,
     pub(super) account: Account,
     pub(super) directory: PathBuf,
@@ -103,6 +105,18 @@ impl Entry {
             .map_err(failed("make a namespace for", &self.root))?;
         for (path, what) in &self.mounts {
             self.mount(path, what).map_err(failed("mount", path))?;
+        }
+        // This comes last, because a mount may need a new folder within another.
+        for path in self
+            .read_only
+            .iter()
+            .filter(|it| self.mounts.contains_key(*it))
+        {
+            let flags =
+                MountFlags::BIND | MountFlags::RDONLY | MountFlags::NOSUID | MountFlags::NODEV;
+            layers::inside(&self.root, path)
+                .and_then(|at| Ok(mount_remount(at, flags, "")?))
+                .map_err(failed("protect", path))?;
         }
         self.change_root().map_err(failed("enter", &self.root))?;
         self.change_user()

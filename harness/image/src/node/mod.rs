@@ -348,6 +348,7 @@ impl<'a> Site<'a> {
                 .map(|(name, value)| (name.into(), value.into()))
                 .collect(),
             directory: Path::new("/").join(directory.map_or("", String::as_str)),
+            read_only: container.read_only.iter().map(PathBuf::from).collect(),
             mounts,
             hostname,
             account,

@@ -12,6 +12,9 @@ use super::Judged;
 /// The code of the doubt that the data is not on the disk that was struck.
 pub const ELSEWHERE: &str = "disk/data-elsewhere";
 
+/// The start of the paths in the volumes that the containers of a lab share.
+const SHARED: &str = "/shared/volume-";
+
 /// Files that hold no data, wherever they are.
 static TRIFLE: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"(?i)[/.](pid|lock|lck|so|jar|class|pyc)$|/hsperfdata_|^/var/log/";
@@ -111,7 +114,14 @@ impl Data {
     }
 
     pub(super) fn judge(&self, judged: &mut Judged) {
-        let remedy = "keep the data in {data} or in a volume; if the file is a log, end its name in .log or list it in launch.logs";
+        let remedy = match self {
+            Self::Elsewhere { file, .. } if file.starts_with(SHARED) => {
+                "several containers share that volume; give each member one of its own for the data"
+            }
+            _ => {
+                "keep the data in {data} or in a volume; if the file is a log, end its name in .log or list it in launch.logs"
+            }
+        };
         let verdict = self
             .doubt()
             .map_or(Verdict::Pass(Evidence::default()), |text| {

@@ -1,0 +1,47 @@
+//! Refuses a configuration for what is wrong with it on any nodes. Runs and dry runs both begin here.
+
+use subject::{exit::Failure, passwords};
+
+use super::{only_here, plain_addresses};
+use crate::{
+    config::{Config, NodeSource},
+    containers,
+    registry::{RegisteredTarget, TargetKind},
+};
+
+pub(crate) fn admit(entry: &RegisteredTarget, config: &Config) -> Result<(), Failure> {
+    if let Some(name) = &config.unset {
+        return Err(Failure::usage(passwords::unset(name)));
+    }
+    if entry.has_own_calls() {
+        plain_addresses(config)?;
+    }
+    let (at, hosts) = (config.target.at.len(), config.cluster.nodes.len());
+    match (entry.kind, config.source) {
+        (TargetKind::Embedded, _) => only_here(config, "the embedded store"),
+        (TargetKind::Program, _) => only_here(config, "your program"),
+        (_, NodeSource::Containers) => containers::guard_password(config),
+        (_, NodeSource::Supervised) if at == 0 => containers::guard_password(config),
+        (_, NodeSource::Supervised) if hosts > 0 => one_each(at, hosts),
+        (_, NodeSource::Machines) if entry.client().is_some() => containers::guard_password(config),
+        _ => Ok(()),
+    }
+}
+
+/// Refuses addresses in `target.at` that are not as many as the hosts.
+pub(super) fn one_each(addresses: usize, hosts: usize) -> Result<(), Failure> {
+    match addresses == hosts {
+        true => Ok(()),
+        false => Err(Failure::usage(format!(
+            "target.at: give one address for each of the {hosts} hosts, in their order, or none"
+        ))),
+    }
+}
+
+/// Returns the refusal of a configuration that names no nodes.
+pub(crate) fn no_nodes(config: &Config) -> Failure {
+    Failure::usage(format!(
+        "{} needs nodes: create five on this machine with --lab 5 (as root), or specify your own with --node HOST",
+        config.target.adapter
+    ))
+}
