@@ -237,7 +237,7 @@ impl Config {
                         "schedule",
                         &format!("sweep: `{name}` must be one of {own}, with a list of values"),
                     )
-                } else if lab != Some(&LabChoice::Nodes(1)) || self.cluster.compose.is_some() {
+                } else if lab != Some(&LabChoice::Nodes(1)) || !self.cluster.compose.is_empty() {
                     bad(
                         "schedule",
                         "a sweep drops the tables of one server that schism starts; add --lab 1, without a Compose file",

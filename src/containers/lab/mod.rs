@@ -375,6 +375,20 @@ impl Project {
             }
             part.image = got.ok();
             part.carried.mounts.iter().for_each(Mount::note_secrets);
+        }
+        let files = self.files.to_string();
+        let refused = |why| Failure::usage(format!("{files}: {why}"));
+        self.leave_out(obstacles).map_err(refused)?;
+        // The command of a sentinel may be in its image.
+        if self
+            .parts
+            .iter()
+            .any(|it| it.role == Role::Member && it.has_no_data(self.sought.port))
+        {
+            roles::assign(&mut self.parts, &self.sought).map_err(refused)?;
+            self.parts.sort_by_key(|it| it.role);
+        }
+        for part in &mut self.parts {
             // An image that has the usual port, and the only published one as well, publishes that for monitoring.
             let has = |port: u16| {
                 part.image
@@ -386,8 +400,7 @@ impl Project {
                 .filter(|it| has(*it) && has(part.port) && !members::resembles(part.port, *it))
                 .unwrap_or(part.port);
         }
-        self.leave_out(obstacles)
-            .map_err(|why| Failure::usage(format!("{}: {why}", self.files)))?;
+
         self.settle();
         Ok(())
     }

@@ -73,7 +73,7 @@ impl Part {
     }
 
     /// Returns whether it serves no data, even if it has the client port.
-    fn has_no_data(&self, usual: u16) -> bool {
+    pub(super) fn has_no_data(&self, usual: u16) -> bool {
         match self.runs(usual) {
             Runs::Helper | Runs::Nothing => true,
 
