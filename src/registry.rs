@@ -604,6 +604,9 @@ pub(crate) fn unknown(name: &str) -> String {
             adding(feature)
         );
     }
+    if is_yaml(Path::new(name)) && Path::new(name).is_file() {
+        return format!("{name} is no adapter: it is empty, or lacks the key `adapter`");
+    }
     let nearest = targets()
         .iter()
         .map(|t| (strsim::damerau_levenshtein(name, t.name), t.name))

@@ -29,6 +29,10 @@ pub(crate) fn import(args: &ImportArgs, terminal: &Terminal) -> Result<Exit, Fai
             args.file
         )));
     }
+    // Looking into a pipe would use it up.
+    if path.is_file() && files::open(path).is_ok_and(|it| it.is_none()) {
+        return Err(Failure::usage(format!("{}: the file is empty", args.file)));
+    }
     let told = args.reading.subject()?;
     export::file(path, told, &args.reading, terminal)?.write(
         Notation::Journal,

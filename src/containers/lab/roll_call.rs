@@ -12,6 +12,7 @@ use subject::exit::Failure;
 use super::{
     Part, Project, Role,
     housing::{Composed, Placed},
+    roles::has_word,
 };
 use crate::{
     cluster::housed::Housing as _,
@@ -20,11 +21,11 @@ use crate::{
 };
 
 /// The time for a supposed member to answer, and for another server to join the members after that.
-const ANSWERING: Duration = Duration::from_secs(15);
+const ANSWERING: Duration = Duration::from_secs(30);
 const JOINING: Duration = Duration::from_secs(2);
 
-/// Calls a server with the client of the system. The error says why it is no server of data.
-pub(crate) type Ask<'a> = &'a (dyn Fn(Address) -> Result<(), String> + Sync);
+/// Calls a server with the client of the system, for this long unless it refuses for good. The error says why it is no server of data.
+pub(crate) type Ask<'a> = &'a (dyn Fn(Address, Duration) -> Result<(), String> + Sync);
 
 /// The TCP sockets of a node.
 #[derive(Default)]
@@ -86,7 +87,11 @@ impl Project {
                             &it.service.found(false),
                             &part.service.found(false),
                         );
-                        is_server(it) || it.role == Role::Member && !is_alike
+                        is_server(it)
+                            || it.role == Role::Member
+                                && (!is_alike
+                                    || has_word(&part.settings, "sentinel")
+                                        && !std::ptr::eq(it, *part))
                     })
             }
             // What a member uses is another system, even if it speaks the same protocol.
@@ -146,17 +151,23 @@ fn port(project: &Composed, it: &Placed, patience: Duration, ask: Ask<'_>) -> Re
             .addresses
             .first()
             .map_or(it.node.address.clone(), ToString::to_string);
-        let mut first = None;
+        let (mut first, is_as_supposed) = (None, ports.contains(&it.part.port));
         for port in ports {
-            match ask(Address {
-                host: host.clone(),
-                port,
-            }) {
+            match ask(
+                Address {
+                    host: host.clone(),
+                    port,
+                },
+                patience * u32::from(port == it.part.port),
+            ) {
                 Ok(()) => return Ok(port),
                 Err(why) => _ = first.get_or_insert(why),
             }
         }
-        if Instant::now() >= until || Signals::watch().is_ok_and(|it| it.exit().is_some()) {
+        if is_as_supposed
+            || Instant::now() >= until
+            || Signals::watch().is_ok_and(|it| it.exit().is_some())
+        {
             return Err(first.unwrap_or_else(|| "it listens at no port".to_owned()));
         }
         std::thread::sleep(JOINING / 4);

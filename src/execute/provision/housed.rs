@@ -1,6 +1,6 @@
 //! Prepares a system that its target does not start: in containers, under a supervisor, or from a Compose file in a lab.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use adapter::{AdapterTarget, Address, Attached};
 use control::{Cluster, Node, Remote as _, System};
@@ -116,7 +116,7 @@ fn by_answers(
         "starting the containers once, to ask {} for data; --members saves this time",
         project.doubtful().join(", ")
     ));
-    let ask = |at: Address| {
+    let ask = |at: Address, patience| {
         let service = Space::on(
             &config.target,
             &[Node::new(at.to_string(), &at.host)],
@@ -126,7 +126,7 @@ fn by_answers(
         .map_err(|e| e.message)?;
         service
             .system()
-            .await_healthy(lab, Duration::ZERO)
+            .await_healthy(lab, patience)
             .map_err(|e| e.to_string())
     };
     let (members, dropped) = project.call_roll(lab, &ask)?;
