@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use rustix::{
-    mount::{MountPropagationFlags, mount_bind, mount_change},
+    mount::{MountPropagationFlags, UnmountFlags, mount_bind, mount_change, unmount},
     thread::UnshareFlags,
 };
 
@@ -18,7 +18,15 @@ pub fn use_hosts(file: &Path) -> Result<(), LabError> {
             "/",
             MountPropagationFlags::DOWNSTREAM | MountPropagationFlags::REC,
         )?;
-        std::io::Result::Ok(mount_bind(file, "/etc/hosts")?)
+        let bound = mount_bind(file, "/etc/hosts").or_else(|errno| match errno {
+            // Nothing can be mounted over the file of an earlier call, once that is deleted.
+            rustix::io::Errno::NOENT if file.exists() => {
+                unmount("/etc/hosts", UnmountFlags::DETACH)
+                    .and_then(|()| mount_bind(file, "/etc/hosts"))
+            }
+            _ => Err(errno),
+        });
+        std::io::Result::Ok(bound?)
     };
     cover().map_err(LabError::io("making a private", "/etc/hosts"))
 }
