@@ -415,7 +415,7 @@ fn a_dry_run_refuses_in_the_words_of_the_run() {
         "etcd --node me@127.0.0.1:1 --set target.image=./etcd.tar",
         "etcd --at 127.0.0.1:1 --set target.password=${file:missing}",
         "embedded --lab 3",
-        "embedded --workload predicates",
+        "embedded --set cluster.addresses.n9=[192.0.2.9]",
         "embedded --faults kill@n9",
     ] {
         let run = |more| {
