@@ -32,12 +32,13 @@ pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>
     if !entry.needs_cluster() {
         return local(entry, config, has_workload).map(|()| Vec::new());
     }
+    let (usual, mut lines) = (provision::usual_port(entry, config)?, Vec::new());
     let hosts = &config.cluster.nodes;
     for some in [hosts, config.cluster.engine_host.as_slice()] {
         Logins::of(some, &config.cluster.ssh)?;
     }
     containers::check_files(&config.cluster)?;
-    let (usual, mut lines) = (provision::usual_port(entry, config)?, Vec::new());
+
     let served = |service: &Service| {
         if has_workload {
             refuse::unserved(config, service)
