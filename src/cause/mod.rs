@@ -14,6 +14,7 @@ pub(crate) use self::{
     harm::Harm,
     need::{Met, Need, distinct},
 };
+use crate::recorded::signature::is_same;
 
 /// The largest number of conditions that a sentence names.
 const NAMED: usize = 4;
@@ -119,7 +120,7 @@ impl Cause {
     /// Compares the cause of a finding with this one. `had` are all faults before the finding.
     pub(crate) fn compare(&self, found: &Self, had: &[Need]) -> Likeness {
         let most = match (self.first_start, found.first_start) {
-            _ if self.says != found.says => Likeness::Other,
+            _ if !is_same(&self.says, &found.says) => Likeness::Other,
             // A first start passes through many states that the same check refuses.
             (true, true) if !self.says.is_empty() => return Likeness::Same,
             (true, false) if found.tested => Likeness::Other,

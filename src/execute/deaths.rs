@@ -24,6 +24,8 @@ use super::{start::COMPLAINTS, watch::Watch};
 
 /// The time that the servers get for the last stop of a run.
 const LAST_STOP: Duration = Duration::from_secs(3);
+/// The time by which the others are asked before a leader. It would wait long to hand over to one that is ending.
+const HEAD_START: Duration = Duration::from_millis(250);
 
 /// What is known about the processes of all nodes.
 pub(super) struct Deaths {
@@ -204,6 +206,12 @@ impl Watch {
     /// Asks the servers that schism has started to end, and kills those that take long. Returns whether a process has died of it.
     pub(super) fn last_stop(&self) -> bool {
         self.deaths.any.store(false, Ordering::Relaxed);
+        let leaders = self.system.primaries().filter(|_| {
+            matches!(self.cluster.nodes(), [first, _, ..] if pid_file(&*self.system, first).is_some())
+        });
+        let leaders = leaders
+            .and_then(|it| it.primaries(&self.cluster).ok())
+            .unwrap_or_default();
         self.cluster.on_each(self.cluster.nodes(), |node, remote| {
             let own = self
                 .system
@@ -213,6 +221,9 @@ impl Watch {
             else {
                 return Ok(());
             };
+            if leaders.contains(node) {
+                std::thread::sleep(HEAD_START);
+            }
             let (asked, (done, is_done)) = (self.clock.now(), mpsc::channel());
             std::thread::scope(|scope| {
                 scope.spawn(move || done.send(remote.run(&terminate).is_ok()));

@@ -52,7 +52,7 @@ fn behind(dir: &Path, code: &str) -> Result<Vec<Lead>, Failure> {
         };
         let why = excuses.of_exit(ended)?;
         let signature = of_exit(dir, ended).unwrap_or_default();
-        let said = ended.said.cause().unwrap_or("(nothing)");
+        let said = ended.said.reason().unwrap_or("(nothing)");
         Some(lead(signature, said, Some(why), 1))
     };
     Ok(match code {

@@ -235,7 +235,7 @@ impl<'a> Scene<'a> {
         let detail = match signature::basis(&found.code, &found.title, found.until, &self.entries) {
             Some(Entry::Exit(it)) => it
                 .said
-                .cause()
+                .reason()
                 .map(|line| format!("“{}”", inert(&reports::bug::message(line), 80))),
             _ => (harm.is_vague() || harm == Harm::NoProgress).then(|| found.title.clone()),
         };

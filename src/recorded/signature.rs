@@ -14,6 +14,8 @@ use subject::health::{Ended, Entry, LastWords};
 const WORDS: usize = 24;
 /// Words that are part of a date.
 const DATES: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun";
+/// What stands between the last words of a death and its first sign. No [`shape`] has a comma.
+const FROM: &str = ", from ";
 
 /// What stays the same each time that a bug shows.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -62,7 +64,8 @@ impl Mark {
 
     /// Returns true if the other finding shows this one again. Documented behaviour never shows a bug again.
     pub(crate) fn is_shown_by(&self, other: &Self) -> bool {
-        (self.oracle(), &self.signature) == (other.oracle(), &other.signature)
+        self.oracle() == other.oracle()
+            && is_same(&self.signature, &other.signature)
             && (self.documented, other.documented) != (Some(false), Some(true))
     }
 }
@@ -121,7 +124,31 @@ pub(crate) fn of_exit(run: &Path, ended: &Ended) -> Option<String> {
     let Ended { exit, said } = ended;
     let mut parts = vec![shape(said.cause()?)];
     parts.extend(frames(&run.join("nodes").join(&exit.node), said));
-    Some(parts.join(" in "))
+    let last = parts.join(" in ");
+    parts[0] = shape(said.reason()?);
+    // The last line of a report that names no assertion may be that of any thread.
+    if said.origin().is_some_and(|it| it.line.is_none()) {
+        parts.remove(0);
+    }
+    parts.extend(said.origin().and_then(|it| it.place.clone()));
+    Some(match parts.join(" in ") {
+        first if first == last => last,
+        first => format!("{last}{FROM}{first}"),
+    })
+}
+
+/// Returns a signature without the first sign of its death, as release 0.3.0 had it.
+pub(crate) fn last_words(signature: &str) -> &str {
+    signature.split_once(FROM).map_or(signature, |it| it.0)
+}
+
+/// Returns whether a `found` signature is the `known` one. Two deaths are one if their first signs are, whatever was logged last. A known
+/// signature that has only last words takes all deaths with these.
+pub(crate) fn is_same(known: &str, found: &str) -> bool {
+    match known.split_once(FROM).zip(found.split_once(FROM)) {
+        Some((known, found)) => known.1 == found.1,
+        None => known == last_words(found),
+    }
 }
 
 /// Returns the words of a line that are the same each time: no numbers, names with numbers, paths or dates.
@@ -152,6 +179,32 @@ mod tests {
         assert_eq!(one, "Bad file at offset");
         assert_eq!(one, again);
         assert_ne!(one, shape("9:S 02 Jan 2027 01:10:00.0 # Missing file /a"));
+    }
+
+    #[test]
+    fn a_death_is_named_by_its_first_error_and_still_answers_to_its_last() {
+        let of = |first: &str, last: &str| {
+            let exit = r#"{"node":"n1","alive":0,"seen":1,"ending":"1","when":"starting"}"#;
+            let ended = Ended {
+                exit: serde_json::from_str(exit).unwrap(),
+                said: LastWords::of(&[format!("0 [ERROR] {first}\n0 [ERROR] {last}")]),
+            };
+            Mark::new(CRASHED, &of_exit(Path::new(""), &ended).unwrap(), None)
+        };
+        let (page, log) = (
+            of("bad page 5", "Aborting"),
+            of("no checkpoint", "Aborting"),
+        );
+        assert!(!page.is_shown_by(&log) && page.is_shown_by(&of("bad page 7", "WSREP: closed")));
+        let accepted = Mark::new(CRASHED, "ERROR Aborting", None);
+        assert!(accepted.is_shown_by(&page) && accepted.is_shown_by(&log));
+        assert!(!accepted.is_shown_by(&of("bad page 5", "WSREP: closed")));
+        let cause = |mark: &Mark| crate::cause::Cause {
+            says: mark.says(),
+            tested: true,
+            ..Default::default()
+        };
+        assert!(cause(&accepted).is(&cause(&page)) && !cause(&log).is(&cause(&page)));
     }
 
     #[test]

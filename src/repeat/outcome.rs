@@ -264,7 +264,12 @@ pub(super) fn symptoms(
             unlike: None,
             is_cured: matches!(basis, Some(Entry::Standstill(_)))
                 && Health::read(dir.path())?.stalled.is_cured,
-            id: Fingerprint::new(&meta.target, mark.oracle(), &signature, documented),
+            id: Fingerprint::new(
+                &meta.target,
+                mark.oracle(),
+                signature::last_words(&signature),
+                documented,
+            ),
             marks: vec![(found.number, mark)],
             also: Vec::new(),
             codes: vec![found.code.clone()],
@@ -277,7 +282,8 @@ pub(super) fn symptoms(
             let is_alike = meta.workload != Watches::NAME
                 || !other.signature.is_empty() && other.signature == symptom.signature;
             let both = other.is_in_history() && symptom.is_in_history() && is_alike;
-            other.id == symptom.id || both && other.caveat.is_some() == symptom.caveat.is_some()
+            other.id == symptom.id && other.signature == symptom.signature
+                || both && other.caveat.is_some() == symptom.caveat.is_some()
         };
         match all.iter_mut().find(same) {
             Some(other) => {

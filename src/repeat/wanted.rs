@@ -10,7 +10,7 @@ use reports::{
 use super::outcome::Outcome;
 use crate::{
     cause::{Cause, Likeness},
-    recorded::signature::Mark,
+    recorded::signature::{Mark, is_same},
 };
 
 /// The beginning of the comment with which a configuration file names a bug.
@@ -63,7 +63,7 @@ impl Wanted {
             _ if self.is_named => by_mark,
             Beyond::Nothing => by_mark,
             Beyond::Lack => by_mark || own.any(|it| it.seen.harm.is_lack()),
-            Beyond::Words(says) => own.any(|it| it.seen.cause().says == *says),
+            Beyond::Words(says) => own.any(|it| is_same(says, &it.seen.cause().says)),
             Beyond::Cause(cause) => own.any(|it| it.seen.likeness(cause) > Likeness::Other),
         }
     }
