@@ -389,7 +389,21 @@ mod nightly {
         // A violation decides the exit code even if cases were left out. The next campaign begins with the case that found the
         // violation.
         run(&shell, &["calm", "loose", "long", "--budget", "2m"]).code(1);
-        let plan = run(&shell, &["--budget", "2m", "--dry-run"]).code(0).out;
+        let plan = run(
+            &shell,
+            &[
+                "calm",
+                "silent",
+                "gone",
+                "long",
+                "loose",
+                "--budget",
+                "2m",
+                "--dry-run",
+            ],
+        )
+        .code(0)
+        .out;
         assert!(plan.starts_with("loose/partition"), "{plan}");
     }
 }
