@@ -21,6 +21,7 @@ mod disks;
 mod duration;
 mod environments;
 mod excuses;
+mod facts;
 mod faults;
 mod inject;
 mod kinds;
@@ -47,6 +48,8 @@ pub use disks::{Disks, Filesystem, Medium};
 pub use duration::{BadTime, Time, TimeRange};
 pub use environments::Environments;
 pub use excuses::{Allowance, Lasts};
+#[doc(hidden)]
+pub use facts::Facts;
 pub use faults::{
     ClockMeans, Corrupt, Cpu, CrashLoop, Damage, Descriptors, Direction, Disk, Fill, Freeze, How,
     Kill, LoseUnsynced, Maintenance, Membership, Memory, MoveLeader, Pace, Packets, Partition,

@@ -43,6 +43,9 @@ pub struct Cue {
     /// The longest wait. The default is until the end of the run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) within: Option<Time>,
+    /// Whether the fault strikes at the end of that wait, if the moment has not come. A fix may remove the very operation.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) anyway: bool,
 }
 
 /// A kind of change to the files.
@@ -90,6 +93,16 @@ impl Cue {
         self.within
     }
 
+    /// Returns the same cue for a fault that strikes even if its wait is in vain.
+    #[doc(hidden)]
+    pub fn anyway(&self) -> &'static Self {
+        Self {
+            anyway: self.within.is_some(),
+            ..self.clone()
+        }
+        .kept()
+    }
+
     /// Returns the moment as text, as [`Coverage`](crate::Coverage) names it.
     pub fn moment(&self) -> String {
         let Some(file) = &self.file else {
@@ -113,6 +126,7 @@ impl Cue {
             (None, _) if self.op.is_some() || self.phase.is_some() || self.alone => {
                 Err("`op`, `while` and `alone` can only be used with `file`")
             }
+            _ if self.anyway && self.within.is_none() => Err("`anyway` needs `within`"),
             _ if self.nth == Some(0) => Err("`nth` counts from 1"),
             _ => Ok(()),
         }

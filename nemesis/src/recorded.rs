@@ -16,7 +16,10 @@ use history::{
     fault::{FaultEvent, FaultId, FaultStep},
 };
 
-use crate::{Among, Cue, LedgerError, Line, Order, Time, TimeRange, Trigger, ledger::planned_in};
+use crate::{
+    Among, Cue, Facts, FaultSpec, LedgerError, Line, Order, Time, TimeRange, Trigger,
+    ledger::planned_in,
+};
 
 /// How much longer a repeated fault waits for its moment than it did in the old run.
 const LONGER: Duration = Duration::from_secs(6);
@@ -33,7 +36,7 @@ pub fn script(ledger: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, LedgerEr
     let mut lines: Vec<Line> = Vec::new();
     for (order, plan) in planned_in(ledger)? {
         let mut waited = None;
-        let (fault, spec, seed, among) = match order {
+        let (fault, mut spec, seed, among) = match order {
             Order::At {
                 fault,
                 spec,
@@ -59,6 +62,16 @@ pub fn script(ledger: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, LedgerEr
         let Some(at) = when(fault, FaultStep::Plan) else {
             continue;
         };
+        // The line names its chore, so that it means the same when the target has got others.
+        if let FaultSpec::Maintenance(own) = &mut spec
+            && let Some(Facts { chores, .. }) = steps
+                .iter()
+                .filter(|it| it.fault == fault)
+                .find_map(Facts::of)
+            && chores.len() == 1
+        {
+            own.chore = chores;
+        }
         let healed = when(fault, FaultStep::Heal);
         lines.push(Line {
             at: Some(Time(

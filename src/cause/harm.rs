@@ -2,7 +2,6 @@
 
 use checkers::{
     caveat::STALENESS,
-    durability::{LOST_WRITE, TAKEN_BACK},
     health::{CRASHED, DIVERGED, NO_RECOVERY, NO_RESTART, SUSPICIOUS_LOG},
     txn::Anomaly,
 };
@@ -106,9 +105,8 @@ pub(super) const CODES: [(Harm, &[&str]); 11] = [
 impl Harm {
     /// Returns the harm of a finding. If the only server `has_restarted` amid its calls, no replica can have lagged.
     pub(crate) fn of(code: &str, title: &str, has_restarted: bool) -> Self {
-        match CODES.iter().find(|it| it.1.contains(&code)).map(|it| it.0) {
-            _ if title.starts_with(LOST_WRITE) => Self::Lost,
-            _ if title.starts_with(TAKEN_BACK) => Self::TakenBack,
+        let by_code = CODES.iter().find(|it| it.1.contains(&code)).map(|it| it.0);
+        match super::wording::loss(title).or(by_code) {
             Some(Self::Stale) if has_restarted && code == STALENESS[0] => Self::Lost,
             Some(Self::Stale) if has_restarted && code == "non-monotonic-read" => Self::TakenBack,
             Some(harm) => harm,

@@ -2,9 +2,13 @@
 //! This module compares causes and puts them into words. It starts no process and reads no file.
 
 mod harm;
+mod names;
 pub(crate) mod need;
 #[cfg(test)]
 mod tests;
+pub(crate) mod wording;
+
+use std::collections::BTreeSet;
 
 use nemesis::Kind;
 use reports::{across::Fingerprint, number::list};
@@ -12,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
     harm::Harm,
+    names::neutral,
     need::{Met, Need, distinct},
 };
 use crate::recorded::signature::is_same;
@@ -28,6 +33,10 @@ pub(crate) struct Cause {
     /// For a failed server, the code and the signature.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) says: String,
+    /// For a system that does not serve, the shapes of the worst complaints in its logs. A health check gives one answer for many
+    /// failures. The causes of releases up to 0.3.0 lack this, and stand for any complaints.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) logs: Option<BTreeSet<String>>,
     /// The harm. It counts only if the rest is too wide to tell one flaw from another.
     pub(crate) shows: String,
     /// Whether the crash falls in the first start.
@@ -43,7 +52,7 @@ pub(crate) enum Likeness {
     Other,
     /// Nothing tells them apart, and nothing shows that they are one.
     Perhaps,
-    /// It had the conditions among others.
+    /// It had the conditions among others, or in a worse form. Only a try with them alone can tell whether they suffice.
     Among,
     Same,
 }
@@ -102,14 +111,16 @@ impl Cause {
     pub(crate) fn id(&self, system: &str) -> Fingerprint {
         let part =
             |it: &&Need| serde_json::json!([it.fault, it.how, it.takes, it.at.last()]).to_string();
-        let mut parts = Vec::from_iter(self.essential(&self.needs).iter().map(part));
+        let own = self.neutral();
+        let mut parts = Vec::from_iter(own.essential(&own.needs).iter().map(part));
+        parts.extend(self.logs.iter().flatten().cloned());
         parts.extend((!self.is_narrow()).then(|| self.shows.clone()));
         let sort = if self.first_start {
             "cause in the first start"
         } else {
             "cause"
         };
-        Fingerprint::new(system, sort, &self.says, parts.iter().map(String::as_str))
+        Fingerprint::new(system, sort, &own.says, parts.iter().map(String::as_str))
     }
 
     /// Returns whether experiments have come to this cause again.
@@ -117,23 +128,77 @@ impl Cause {
         other.tested && self.compare(other, &[]) == Likeness::Same
     }
 
-    /// Compares the cause of a finding with this one. `had` are all faults before the finding.
-    pub(crate) fn compare(&self, found: &Self, had: &[Need]) -> Likeness {
-        let most = match (self.first_start, found.first_start) {
+    fn neutral(&self) -> Self {
+        Self {
+            needs: self.needs.iter().map(Need::neutral).collect(),
+            says: neutral(&self.says),
+            ..self.clone()
+        }
+    }
+
+    /// Compares what has gone wrong, whatever the faults were.
+    pub(crate) fn compare_failure(&self, found: &Self) -> Likeness {
+        let by_logs = match self.logs.as_ref().zip(found.logs.as_ref()) {
+            Some((ours, theirs)) if ours != theirs && ours.is_disjoint(theirs) => Likeness::Other,
+            Some((ours, theirs)) if !theirs.is_subset(ours) => Likeness::Perhaps,
+            _ => Likeness::Same,
+        };
+        // What a restart has lost may be written again before the last reads.
+        let is_milder = self.shows == Harm::Lost.shows("")
+            && found.shows == Harm::Stale.shows("")
+            && self.needs.last().is_some_and(Need::may_restart);
+        by_logs.min(match (self.first_start, found.first_start) {
             _ if !is_same(&self.says, &found.says) => Likeness::Other,
-            // A first start passes through many states that the same check refuses.
-            (true, true) if !self.says.is_empty() => return Likeness::Same,
             (true, false) if found.tested => Likeness::Other,
             (true, false) => Likeness::Perhaps,
-            _ if self.is_narrow() || self.shows == found.shows => Likeness::Same,
+            _ if self.is_narrow() || self.shows == found.shows || is_milder => Likeness::Same,
             _ if self.needs.is_empty() || found.needs.is_empty() => Likeness::Other,
             _ => Likeness::Perhaps,
-        };
-        most.min(if found.tested {
-            self.to_tested(found)
-        } else {
-            self.to_untested(found, had)
         })
+    }
+
+    /// Compares the cause of a finding with this one. `had` are all faults before the finding.
+    pub(crate) fn compare(&self, found: &Self, had: &[Need]) -> Likeness {
+        let (own, found) = (self.neutral(), found.neutral());
+        own.compare_failure(&found).min(match found.tested {
+            // A first start passes through many states that the same check refuses.
+            _ if own.first_start && found.first_start && !own.says.is_empty() => Likeness::Same,
+            _ if own.includes(&found) => Likeness::Same,
+            true => own.to_tested(&found),
+            false => own.to_untested(&found, &Vec::from_iter(had.iter().map(Need::neutral))),
+        })
+    }
+
+    /// Returns whether the other cause has only a part of these conditions, none of which was shown to be needed.
+    fn includes(&self, found: &Self) -> bool {
+        let is_ours = |it: &Need| {
+            self.needs
+                .iter()
+                .any(|need| need.is_all_of(it) || need.includes(it))
+        };
+        !self.tested && !found.needs.is_empty() && found.needs.iter().all(is_ours)
+    }
+
+    /// Returns whether a finding shows this cause, if its run was given no other conditions. Chance decides what a power loss takes.
+    pub(crate) fn is_shown_alone_by(&self, seen: &Sighting) -> bool {
+        match seen.likeness(self) {
+            likeness if seen.cause().tested => likeness == Likeness::Same,
+            likeness
+                if self.tested
+                    && self
+                        .needs
+                        .iter()
+                        .any(|it| it.is_narrow() && !it.is_any_restart()) =>
+            {
+                likeness >= Likeness::Among
+            }
+            _ => self.compare_failure(seen.cause()) == Likeness::Same,
+        }
+    }
+
+    /// Returns whether the words of a server tell this failure from others.
+    pub(crate) fn is_named(&self) -> bool {
+        !self.says.is_empty() && !self.logs.as_ref().is_some_and(BTreeSet::is_empty)
     }
 
     fn to_tested(&self, found: &Self) -> Likeness {
@@ -148,8 +213,21 @@ impl Cause {
             .iter()
             .all(|it| it.iter().any(|need| need.is_narrow()))
             && self.tested;
+        // The experiments may have failed to take away an earlier fault or a moment. Those on crash states try no clean stop.
+        let covers = |one: &Need, it: &Need| {
+            one.is(it) || one.is_all_of(it) || one.is_any_restart() && it.fault == Kind::Kill
+        };
+        let has_more = ours
+            .last()
+            .zip(theirs.last())
+            .is_some_and(|(one, it)| covers(one, it))
+            && ours
+                .iter()
+                .all(|one| theirs.iter().any(|it| covers(one, it)));
         if is_within(&ours, &theirs) && is_within(&theirs, &ours) {
             Likeness::Same
+        } else if has_more {
+            Likeness::Among
         } else if !are_apart
             && (may_be_within(&ours, &theirs)
                 || may_be_within(&theirs, &ours)
@@ -184,13 +262,19 @@ impl Cause {
         };
         let is_ours = |it: &&Need| ours.iter().any(|need| need.met_by(it) == Met::Yes);
         match came_in_order(Met::Yes) && near.iter().any(is_ours) {
-            _ if ours.is_empty() => Likeness::Same,
-            true if near.iter().all(is_ours) => Likeness::Same,
+            _ if ours.is_empty() && (near.is_empty() || !self.tested) => Likeness::Same,
+            _ if ours.is_empty() => Likeness::Among,
+            true if near
+                .iter()
+                .all(|it| ours.iter().any(|need| need.is_all_of(it))) =>
+            {
+                Likeness::Same
+            }
             true => Likeness::Among,
             false if came_in_order(Met::Perhaps) || self.shares_a_wide_need(found) => {
                 Likeness::Perhaps
             }
-            false if !self.tested && !self.says.is_empty() => Likeness::Perhaps,
+            false if !self.tested && self.is_named() => Likeness::Perhaps,
             false => Likeness::Other,
         }
     }
@@ -212,9 +296,17 @@ impl Cause {
     pub(crate) fn words(&self) -> String {
         // Without their moments, several faults of one kind would read as a single one.
         let is_brief = !self.tested && distinct(self.needs.iter().map(Need::bare)).len() > 1;
+        let adds_nothing = |it: &Need| {
+            !self.tested
+                && self
+                    .needs
+                    .iter()
+                    .any(|other| other != it && other.bare() == *it)
+        };
         let needs = distinct(
             self.needs
                 .iter()
+                .filter(|it| !adds_nothing(it))
                 .map(|it| if is_brief { it.bare() } else { it.clone() }),
         );
         let mut each = Vec::from_iter(needs.iter().take(NAMED).map(Need::words));
@@ -251,10 +343,10 @@ impl Diagnosis {
 
     /// Returns the evidence, a line for each piece.
     pub(crate) fn lines(&self) -> Vec<String> {
-        let each = self
-            .experiments
-            .iter()
-            .map(|it| format!("{}: seen in {} of {}", it.what, it.hits, it.tries));
+        let each = self.experiments.iter().map(|it| match it.tries {
+            0 => format!("{}: no verdict", it.what),
+            tries => format!("{}: seen in {} of {tries}", it.what, it.hits),
+        });
         each.chain(
             (!self.needless.is_empty())
                 .then(|| format!("does not need {}", self.needless.join(", "))),

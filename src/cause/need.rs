@@ -2,12 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use history::fault::FaultEvent;
 use nemesis::{
-    Kind, Line, Trouble,
+    Facts, Kind, Line, Trigger, Trouble,
     story::{Step, Verb},
 };
 use reports::number::list;
 use serde::{Deserialize, Serialize};
+
+use super::{neutral, wording};
 
 /// The values of [`Need::how`] that decisions rest on.
 pub(crate) const TORN: &str = "torn";
@@ -51,17 +54,20 @@ impl Need {
         }
     }
 
-    /// Reads a fault as `faults.jsonl` describes it.
-    pub(crate) fn of_record(fault: Kind, what: &str) -> Self {
-        let moment = what
-            .split_once('“')
-            .and_then(|it| it.1.rsplit_once('”'))
-            .map(|it| it.0);
-        let moment = moment.map(|it| {
+    /// Returns the fault of an injection in `faults.jsonl`.
+    pub(crate) fn of_event(fault: Kind, event: &FaultEvent) -> Self {
+        Self::of(
+            fault,
+            Facts::of(event).unwrap_or_else(|| wording::facts(fault, event)),
+        )
+    }
+
+    fn of(fault: Kind, facts: Facts) -> Self {
+        let moment = facts.moment.as_deref().map(|it| {
             it.trim_start_matches("first-")
                 .trim_end_matches(" while starting")
         });
-        let how = match (fault, Trouble::recorded(what)) {
+        let how = match (fault, facts.trouble) {
             (Kind::Disk, Some(trouble)) if trouble.only_delays() => SLOW,
             (Kind::Disk, Some(Trouble::EioRead)) => "read",
             (Kind::Disk, Some(Trouble::EioSync)) => "sync",
@@ -69,11 +75,12 @@ impl Need {
                 .and_then(|it| it.split(' ').next())
                 .unwrap_or_default(),
             (Kind::Disk, Some(_)) => "write",
-            (Kind::Maintenance, _) => what.split(' ').next().unwrap_or_default(),
-            (Kind::LoseUnsynced, _) if what.contains("a torn write") => TORN,
+            (Kind::Maintenance, _) => facts.chores.first().map_or("", String::as_str),
+            (Kind::LoseUnsynced, _) if facts.torn => TORN,
             _ => "",
         };
         Self {
+            takes: facts.takes,
             at: moment.into_iter().map(Into::into).collect(),
             ..Self::new(fault, how)
         }
@@ -81,14 +88,12 @@ impl Need {
 
     /// Returns the fault of a line of a script.
     pub(crate) fn of_line(line: &Line) -> Option<Self> {
-        let (kind, was) = (
-            line.inject.as_ref()?.kind(),
-            line.was.as_deref().unwrap_or_default(),
-        );
-        Some(Self::of_record(
-            kind,
-            was.trim_start_matches(kind.word()).trim_start(),
-        ))
+        let (spec, cue) = (line.inject.as_ref()?, line.on.and_then(Trigger::cue));
+        let mut facts = Facts::foreseen(spec, line.seed.unwrap_or_default(), cue);
+        if facts.chores.len() != 1 {
+            facts.chores = Vec::from_iter(line.was.as_deref().and_then(wording::chore));
+        }
+        Some(Self::of(spec.kind(), facts))
     }
 
     /// Returns the fault of a step of a story.
@@ -110,6 +115,47 @@ impl Need {
     /// Returns the fault without what it took and where it fell.
     pub(crate) fn bare(&self) -> Self {
         Self::new(self.fault, if self.how == TORN { "" } else { &self.how })
+    }
+
+    /// Returns the condition without our own names in its paths.
+    pub(crate) fn neutral(&self) -> Self {
+        Self {
+            takes: self.takes.iter().map(|it| neutral(it)).collect(),
+            after: self.after.as_deref().map(neutral),
+            at: self.at.iter().map(|it| neutral(it)).collect(),
+            ..Self::new(self.fault, &self.how)
+        }
+    }
+
+    /// Returns whether it is a kill or a clean stop, at any time. A server under load is always between a write to its log and the
+    /// sync, so a danger that has only these moments was ended by the clients' calls.
+    pub(crate) fn is_any_restart(&self) -> bool {
+        let file = |operation| self.at.iter().find_map(|it| it.strip_prefix(operation));
+        let is_steady =
+            self.at.len() == 2 && file("write ").is_some() && file("write ") == file("sync ");
+        matches!(self.fault, Kind::Kill | Kind::Terminate) && (self.at.is_empty() || is_steady)
+    }
+
+    /// Returns whether a power failure has taken back a creation, a rename or a removal.
+    pub(crate) fn takes_names(&self) -> bool {
+        self.takes
+            .iter()
+            .any(|it| !it.starts_with("write ") && !it.starts_with("truncate "))
+    }
+
+    /// Returns whether a fault has met this condition, and was no worse. A power loss is a kill too, but may do harm that no kill does.
+    pub(super) fn is_all_of(&self, had: &Self) -> bool {
+        self.met_by(had) == Met::Yes
+            && (self.fault, &self.how) == (had.fault, &had.how)
+            && (self.takes_names() || self.takes.is_empty() || !had.takes_names())
+    }
+
+    /// Returns whether the other condition is this one, or asks for less.
+    pub(super) fn includes(&self, other: &Self) -> bool {
+        self.bare() == other.bare()
+            && (other.how != TORN || self.how == TORN)
+            && other.takes.is_subset(&self.takes)
+            && other.at.iter().all(|it| self.at.contains(it))
     }
 
     pub(crate) fn is_disk_error(&self) -> bool {
@@ -162,6 +208,9 @@ impl Need {
         let (is_possible, is_sure) = match self.fault {
             Kind::Terminate if self.at.is_empty() => (had.may_restart(), true),
             Kind::Kill if self.at.is_empty() => (had.may_restart(), had.is_crash()),
+            Kind::Kill if self.is_any_restart() && had.at.is_empty() => {
+                (had.may_restart(), had.is_crash())
+            }
             // A server may end at an error, and a power failure may take back the operation that had ended the danger.
             Kind::Kill => (
                 had.may_restart(),

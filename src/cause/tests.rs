@@ -23,7 +23,9 @@ fn experiments_decide_and_not_symptoms() {
     for (known, found, shows, likeness) in [
         (&[WAL][..], &[WAL][..], "twice", Same),
         (&[WAL], &[ERROR], "lost", Other),
-        (&[WAL], &[KILL, WAL], "lost", Other),
+        (&[WAL], &[KILL, WAL], "lost", Among),
+        (&[KILL], &[KILL, WAL], "lost", Perhaps),
+        (&[KILL], &[WAL], "lost", Perhaps),
         (&[KILL, WAL], &[WAL], "lost", Other),
         (&[EMPTIED], &[RENAMED], "lost", Other),
         (&[EMPTIED], &[UNDONE], "lost", Other),
@@ -59,7 +61,21 @@ fn a_finding_without_the_conditions_is_new_at_once() {
         (&[WAL], &[ERROR, "{ fault: lose-unsynced }"], Other),
         (&[KILL, WAL], &[WAL, WAL], Other),
         (&[KILL, WAL], &[WAL, KILL], Other),
-        (&[EMPTIED], &[UNDONE], Same),
+        (&[EMPTIED], &[UNDONE], Among),
+        (&[KILL], &[KILL], Same),
+        (
+            &["{ fault: kill, at: [write wal, sync wal] }"],
+            &[KILL],
+            Same,
+        ),
+        (&[KILL], &[WAL], Among),
+        (&["{ fault: terminate }"], &[KILL], Among),
+        (
+            &[WAL],
+            &["{ fault: lose-unsynced, how: torn, takes: [write wal] }"],
+            Among,
+        ),
+        (&[], &[CUT], Among),
         (&[EMPTIED], &[KILL], Perhaps),
         (&[EMPTIED], &[CUT], Other),
         (&[CUT], &[], Other),
@@ -160,5 +176,70 @@ fn the_codes_of_harms_are_in_the_catalogue() {
     let rows = checkers::catalogue::rows();
     for code in harm::CODES.iter().flat_map(|it| it.1) {
         assert!(rows.iter().any(|row| row.code == *code), "{code}");
+    }
+}
+
+#[test]
+fn an_untested_cause_covers_a_part_of_its_conditions_and_nothing_worse() {
+    let known = cause(&[CUT, KILL], "lost", false);
+    assert!(known.is(&cause(&[KILL], "lost", true)));
+    assert!(!known.is(&cause(&[WAL], "lost", true)));
+    assert!(!known.is(&cause(&[KILL], "twice", true)));
+}
+
+#[test]
+fn our_own_names_split_no_cause_but_those_of_the_server_do() {
+    let of = |(path, says): (&str, &str)| Cause {
+        says: says.into(),
+        ..cause(
+            &[&format!("{{ fault: kill, at: ['write {path}'] }}")],
+            "crash",
+            true,
+        )
+    };
+    let probe = (
+        "js/schism/streams/schism_probe/meta.inf",
+        "stream schism_probe is gone",
+    );
+    let table = ("schism/lists.ibd", "Table schism`.`lists is corrupted");
+    for (one, other, is_same) in [
+        (
+            probe,
+            (
+                "js/schism/streams/KV_schism_registers/meta.inf",
+                "stream schism_queue is gone",
+            ),
+            true,
+        ),
+        (
+            probe,
+            ("js/schism/streams/schism_probe/meta.sum", probe.1),
+            false,
+        ),
+        (probe, (probe.0, "stream schism_probe is full"), false),
+        (
+            table,
+            ("schism/ids.ibd", "Table schism`.`ids is corrupted"),
+            true,
+        ),
+        (table, ("schism/lists.frm", table.1), false),
+        (table, ("mysql/user.ibd", table.1), false),
+        (
+            ("f", "index lists_pkey is bad"),
+            ("f", "index ids_pkey is bad"),
+            true,
+        ),
+        (
+            ("f", "index lists_pkey is bad"),
+            ("f", "index pg_class is bad"),
+            false,
+        ),
+    ] {
+        let (one, other) = (of(one), of(other));
+        assert_eq!(
+            [one.is(&other), one.id("kv") == other.id("kv")],
+            [is_same; 2],
+            "{other:?}"
+        );
     }
 }

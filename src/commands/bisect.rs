@@ -9,10 +9,9 @@ use crate::{
     args::ReproArgs,
     output::terminal::Terminal,
     process::signals::Signals,
-    publish::rate::Rate,
     registry,
     repeat::{
-        bisect::{self, Edge},
+        bisect::{self, Edge, Release},
         replay::{Replay, Tried},
     },
 };
@@ -57,50 +56,73 @@ pub(super) fn bisect(
         terminal.say(&format!("{}: {glyph} {}\n", all[at], inert(&what, 500)));
         Ok(shown)
     };
-    let mut rates = vec![Rate::default(); all.len()];
-    let edge = bisect::bisect(&mut rates, args.tries, &mut shows)?;
-    let named = |at: usize| format!("{} ({} of {})", all[at], rates[at].hits, rates[at].tries);
-    let (first, last) = (named(0), named(all.len() - 1));
-    let (mut words, ends) = match edge {
-        Edge::None { is_seen: true } => (format!("seen in both {first} and {last}"), None),
-        Edge::None { is_seen: false } => (format!("seen in neither {first} nor {last}"), None),
-        Edge::Between { seen, unseen } if seen < unseen => (
-            format!(
-                "no longer seen in {}; last seen in {}",
-                named(unseen),
-                named(seen)
-            ),
-            Some((seen, unseen)),
-        ),
-        Edge::Between { seen, unseen } => (
-            format!(
-                "first seen in {}; not seen in {}",
-                named(seen),
-                named(unseen)
-            ),
-            Some((seen, unseen)),
-        ),
+    let mut tried = Vec::from_iter(
+        all.iter()
+            .map(|it| Release::new(Version::new(it.as_str()).numbers())),
+    );
+    let edges = bisect::bisect(&mut tried, args.tries, &mut shows)?;
+    let lacks_an_end = tried[0].is_untestable() || tried[all.len() - 1].is_untestable();
+    let exit = match tried.iter().any(Release::has_bug) {
+        _ if lacks_an_end && edges.is_empty() => Exit::Infrastructure,
+        true => Exit::Fail,
+        false => Exit::Unknown,
     };
-    if ends.is_some_and(|(seen, unseen)| seen.abs_diff(unseen) > 1) {
-        words += "; the releases between them gave no verdict";
-    }
-    let exit = if rates.iter().any(|it| it.hits > 0) {
-        Exit::Fail
-    } else {
-        Exit::Unknown
-    };
+    let mut words = result(&all, &tried, &edges);
     if args.json {
-        let each = all
-            .iter()
-            .zip(&rates)
-            .map(|(version, it)| json!({ "version": version, "hits": it.hits, "tries": it.tries }));
+        let each = all.iter().zip(&tried).map(|(version, it)| {
+  json!({ "version": version, "hits": it.rate.hits, "tries": it.rate.tries, "untestable": it.is_untestable() })
+ });
+        let edge = |it: &Edge| json!({ "seen": all[it.seen], "unseen": all[it.unseen], "confidence": it.confidence(&tried) });
+        let last = edges.last().map(edge).unwrap_or_default();
         words = json!({
-            "of": replay.name, "seen": ends.map(|it| &all[it.0]), "unseen": ends.map(|it| &all[it.1]), "releases": Vec::from_iter(each),
-            "exit": exit.code(),
+            "of": replay.name, "seen": last["seen"], "unseen": last["unseen"], "edges": Vec::from_iter(edges.iter().map(edge)),
+            "releases": Vec::from_iter(each), "exit": exit.code(),
         }).to_string();
     }
     terminal.print(&format!("{words}\n"));
     Ok(exit)
+}
+
+/// Returns a line for each edge, and lines that sort the releases that were tried.
+fn result(versions: &[String], all: &[Release], edges: &[Edge]) -> String {
+    let named = |at: usize| {
+        format!(
+            "{} ({} of {})",
+            versions[at], all[at].rate.hits, all[at].rate.tries
+        )
+    };
+    let of_edge = |it: &Edge| {
+        let (seen, unseen) = (named(it.seen), named(it.unseen));
+        let mut words = match it.seen < it.unseen {
+            true => format!("no longer seen in {unseen}; last seen in {seen}"),
+            false => format!("first seen in {seen}; not seen in {unseen}"),
+        };
+        if it.seen.abs_diff(it.unseen) > 1 {
+            words += "; the releases between them gave no verdict";
+        }
+        format!(
+            "{words}; confidence {} %",
+            (it.confidence(all) * 100.0).floor()
+        )
+    };
+    let group = |name: &str, has: fn(&Release) -> bool| {
+        let own = Vec::from_iter((0..all.len()).filter(|at| has(&all[*at])).map(named));
+        (!own.is_empty()).then(|| format!("{name}: {}", own.join(", ")))
+    };
+    let groups = [
+        group("seen", Release::has_bug),
+        group("not seen", |it| {
+            it.rate.tries > 0 && !it.has_bug() && !it.is_untestable()
+        }),
+        group("could not be tested", Release::is_untestable),
+    ];
+    Vec::from_iter(
+        groups
+            .into_iter()
+            .flatten()
+            .chain(edges.iter().map(of_edge)),
+    )
+    .join("\n")
 }
 
 /// Returns the releases of `FIRST..LAST` or of a list, the oldest first.

@@ -26,7 +26,7 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
     }
     let config = replay.config()?;
     if let Some(file) = &args.write {
-        replay.write(file)?;
+        replay.write(file, Rate::default())?;
         terminal.say(&format!("wrote {}\n", file.display()));
         return Ok(Exit::Pass);
     }
@@ -49,7 +49,7 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
         replay.wanted.text(),
     ));
     let mut rate = Rate::default();
-    let mut broken = 0;
+    let (mut broken, mut unclear) = (0, 0);
     for number in 1..=args.tries {
         match replay.attempt(&signals, terminal)? {
             Tried::Judged {
@@ -57,11 +57,18 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
                 what,
                 dir,
                 took,
-                ..
+                is_clear,
             } => {
                 let hit = !hits.is_empty();
-                rate.add(hit);
-                let glyph = if hit { "✗" } else { "·" };
+                match is_clear {
+                    true => rate.add(hit),
+                    false => unclear += 1,
+                }
+                let glyph = match (hit, is_clear) {
+                    (true, _) => "✗",
+                    (_, true) => "·",
+                    _ => "?",
+                };
                 terminal.say(&format!(
                     "try {number}: {glyph} {what}   {:.1} s   {}\n",
                     took.as_secs_f64(),
@@ -83,7 +90,7 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
     let exit = match (signals.exit(), rate.hits) {
         (Some(exit), _) => exit,
         (None, 1..) => Exit::Fail,
-        (None, 0) if rate.tries == 0 => Exit::Infrastructure,
+        (None, 0) if rate.tries + unclear == 0 => Exit::Infrastructure,
         (None, 0) => Exit::Unknown,
     };
     let mut learned = bug::Learned::default();
@@ -106,7 +113,7 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
         let (low, high) = rate.interval();
         let result = json!({
             "of": replay.name, "classes": replay.wanted.classes, "signatures": replay.wanted.signatures(),
-            "hits": rate.hits, "tries": rate.tries, "broken": broken,
+            "hits": rate.hits, "tries": rate.tries, "broken": broken, "unclear": unclear,
             "low": low, "high": high, "interrupted": interrupted, "exit": exit.code(),
         });
         terminal.print(&format!("{result}\n"));
@@ -121,7 +128,10 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
         "{word}: {} in {rate}\n",
         replay.wanted.codes_text()
     ));
-    if rate.hits == 0 && rate.tries > 0 {
+    if unclear > 0 {
+        terminal.say(&format!("{unclear} more could not have shown it, for lack of a verdict or because of another failure\n"));
+    }
+    if rate.hits == 0 && rate.tries + unclear > 0 {
         terminal.say("this does not prove that the violation is gone\n");
     }
     Ok(exit)

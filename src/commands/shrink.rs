@@ -63,7 +63,9 @@ pub(crate) fn shrink(args: &ShrinkArgs, terminal: &Terminal) -> Result<Exit, Fai
         let best = search.best.as_ref();
         let learned = bug::Learned {
             rate: best.map(|it| it.rate),
-            recipe: best.and_then(|it| it.replay.recipe(&bug::recipe_file(&dir)).ok()),
+            recipe: best.and_then(|it| {
+                Some(it.rate.repeat_line() + &it.replay.recipe(&bug::recipe_file(&dir)).ok()?)
+            }),
             ..Default::default()
         };
         bug::update(&dir, Some(found.number), learned, terminal);
@@ -86,7 +88,7 @@ pub(crate) fn shrink(args: &ShrinkArgs, terminal: &Terminal) -> Result<Exit, Fai
             whole.wanted.codes_text(),
             Rate {
                 hits: 0,
-                tries: args.tries
+                tries: search.made
             }
         ));
         return Ok(interrupted.unwrap_or(Exit::Unknown));
@@ -99,7 +101,7 @@ impl Best {
     /// Writes the smallest configuration and describes it.
     fn publish(&self, to: Option<&Path>, terminal: &Terminal) -> Result<(), Failure> {
         let to = to.map_or_else(|| self.replay.home.clone(), Path::to_path_buf);
-        self.replay.write(&to)?;
+        self.replay.write(&to, self.rate)?;
         let config = self.replay.config()?;
         let (time, lines) = match self.replay.story() {
             Some(steps) => (

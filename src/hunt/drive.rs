@@ -1,6 +1,7 @@
 //! Carries out a hunt. Each job is a thread that runs one cluster after the other, and confirms the bugs that it finds. When
 //! the search has ended, the jobs shrink them.
 
+mod attribution;
 mod triage;
 
 use std::{
@@ -334,11 +335,11 @@ impl<'a> Drive<'a> {
             }
         }
         // What the run has found counts, even if the hunt cannot go on.
-        let healed = self.healed(&outcome);
-        for (symptom, dir) in outcome.symptoms.iter_mut().zip(outcome.dir.iter().cycle()) {
-            symptom.bug = self.attribute(job, dir, symptom);
-        }
-        let others = outcome.others(&self.store)?;
+        let mut others = outcome.others(&self.store)?;
+        let healed = self.healed(&outcome).and_then(|()| {
+            let mut all = [&mut outcome].into_iter().chain(&mut others);
+            all.try_for_each(|it| self.attribute_all(job, it))
+        });
         let (mut open, ended) = (Vec::new(), began + outcome.took.as_secs_f64());
         for (outcome, began) in [(&outcome, began)]
             .into_iter()

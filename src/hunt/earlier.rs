@@ -84,8 +84,11 @@ impl Earlier {
         all
     }
 
-    /// Returns the number of tries that its rate calls for.
+    /// Returns the number of tries that its rate calls for. One that has never come again has no rate.
     pub(super) fn tries(&self) -> u32 {
+        if self.bug.hits == 0 {
+            return 1;
+        }
         Rate {
             hits: self.bug.hits,
             tries: self.bug.tries,

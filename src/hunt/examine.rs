@@ -131,10 +131,7 @@ pub(super) fn examine(
         false => at_normal_pace(&replay, pace, attempt, terminal),
     });
     replay.end_at(shown.until)?;
-    let repeat = match rate.repeats() {
-        1 => String::new(),
-        times => format!("repeat: {times}\n"),
-    };
+    let repeat = rate.repeat_line();
     let text = |file: &Path| {
         Ok::<_, Failure>(format!(
             "# {}\n{repeat}{}",
@@ -212,8 +209,15 @@ fn count(
     terminal: &Terminal,
 ) -> Result<(), Failure> {
     (0..ON_EACH).try_for_each(|_| match attempt(replay)? {
-        Tried::Judged { hits, dir, .. } => {
-            rate.add(!hits.is_empty());
+        Tried::Judged {
+            hits,
+            dir,
+            is_clear,
+            ..
+        } => {
+            if is_clear {
+                rate.add(!hits.is_empty());
+            }
             discard(&dir, terminal)
         }
         Tried::Broken(why) => Err(Failure::infrastructure(why)),

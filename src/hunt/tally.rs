@@ -18,6 +18,7 @@ use reports::{
 };
 use subject::{crashes::Tally as Crashes, exit::Exit};
 
+pub(super) use self::filing::Suspect;
 use self::filing::{Filed, Notes};
 use super::{
     deck::Deck,

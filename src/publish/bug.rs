@@ -161,7 +161,8 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
         facts.finding = finding.or(facts.finding);
         facts.rate =
             (tries > 0).then(|| Rate { hits, tries }.to_string() + &paces.unwrap_or_default());
-        facts.recipe = recipe.or(facts.recipe);
+        let repeat = Rate { hits, tries }.repeat_line();
+        facts.recipe = recipe.or(facts.recipe.map(|it| repeat + &it));
     }
     reports::bug::page(report, &facts)
 }

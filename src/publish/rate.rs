@@ -1,6 +1,18 @@
 //! Counts how often an event occurs in repeated tries, and reports that rate with a confidence interval.
+//!
+//! This is also the one rule for tries. A single hit shows that a bug is there. Misses show that it is not only if they are
+//! [enough](Rate::enough) for its rate, and only a try that could have shown the bug is a miss.
 
 use std::fmt;
+
+/// The accepted chance that a bug is there, and that all tries miss it.
+pub(crate) const RISK: f64 = 0.05;
+/// The number of hits from which a rate is estimated.
+pub(crate) const HITS: u32 = 3;
+/// The largest number of tries that any rate calls for.
+pub(crate) const MOST: u32 = 50;
+/// The number of tries in a row without a verdict after which no more are made.
+pub(crate) const PATIENCE: u32 = 3;
 
 /// How many of several tries showed an event.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -18,18 +30,47 @@ impl Rate {
         self.hits += u32::from(hit);
     }
 
-    /// Returns the number of tries that all miss the event with at most this probability. The rate is Laplace's estimate.
-    pub(crate) fn enough(self, risk: f64) -> u32 {
-        let miss = f64::from(self.tries.saturating_sub(self.hits) + 1) / f64::from(self.tries + 2);
-        risk.log(miss).ceil() as u32
+    /// Returns the sum of two counts.
+    pub(crate) fn and(self, other: Self) -> Self {
+        Self {
+            hits: self.hits + other.hits,
+            tries: self.tries + other.tries,
+        }
     }
 
-    /// Returns how often a file must run to show a bug with this rate.
+    pub(crate) fn misses(self) -> u32 {
+        self.tries.saturating_sub(self.hits)
+    }
+
+    /// Returns the chance that so many further tries all miss the event, by Laplace's rule of succession. It allows for the luck in
+    /// a rate from few tries.
+    pub(crate) fn chance_to_miss(self, tries: u32) -> f64 {
+        let next = |made| f64::from(self.misses() + made + 1) / f64::from(self.tries + made + 2);
+        (0..tries).map(next).product()
+    }
+
+    /// Returns the number of tries that all miss the event with at most this probability.
+    pub(crate) fn enough(self, risk: f64) -> u32 {
+        (1..MOST)
+            .find(|it| self.chance_to_miss(*it) <= risk + f64::EPSILON)
+            .unwrap_or(MOST)
+    }
+
+    /// Returns how often a file must run to show a bug with this rate. One run does for a bug that has come each time.
     pub(crate) fn repeats(self) -> u32 {
-        if self.hits == 0 || self.hits == self.tries.max(3) {
-            1
-        } else {
-            self.enough(0.05).min(10)
+        match self.hits {
+            _ if self.tries == 0 || self.hits == self.tries.max(HITS) => 1,
+            // It has come in the run that found it.
+            0 => self.and(Self { hits: 1, tries: 1 }).enough(RISK),
+            _ => self.enough(RISK),
+        }
+    }
+
+    /// Returns the line that a bug's file needs for that, if any.
+    pub(crate) fn repeat_line(self) -> String {
+        match self.repeats() {
+            1 => String::new(),
+            times => format!("repeat: {times}\n"),
         }
     }
 
@@ -67,6 +108,15 @@ mod tests {
 
     fn rate(hits: u32, tries: u32) -> Rate {
         Rate { hits, tries }
+    }
+
+    #[test]
+    fn a_file_repeats_more_often_for_a_rare_or_barely_tried_bug() {
+        let rates = [(5, 5), (2, 2), (1, 1), (3, 10), (0, 2), (1, 12)];
+        assert_eq!(
+            rates.map(|it| rate(it.0, it.1).repeats()),
+            [1, 3, 5, 11, 12, 44]
+        );
     }
 
     #[test]

@@ -1,12 +1,14 @@
 //! Reads from the folder of a run what is known about the causes of its findings: the faults around each, or the result of experiments.
 
+#[cfg(test)]
+mod tests;
+
 use std::path::Path;
 
-#[cfg(feature = "agent")]
-use agent::crashes::moments_taken;
+use checkers::health::{NO_RECOVERY, SUSPICIOUS_LOG};
 use history::{
     Nanos,
-    fault::{FaultId, FaultSpan},
+    fault::{FaultId, FaultSpan, FaultStep},
 };
 use nemesis::{
     Kind,
@@ -19,22 +21,16 @@ use subject::{
 };
 
 use super::{
-    explained,
+    complaints, explained, logs,
     remains::CRASH,
     signature::{self, Mark},
 };
-use crate::cause::{Cause, Diagnosis, Harm, Met, Need, Sighting, distinct};
+use crate::cause::{Cause, Diagnosis, Harm, Met, Need, Sighting, distinct, neutral, wording};
 
 /// The name of the file with a [`Diagnosis`].
 pub(crate) const FILE: &str = "cause.json";
 /// The number of faults before a finding that are suspected if its calls point to none.
 const LAST: usize = 3;
-
-/// Without the agent, no power fails.
-#[cfg(not(feature = "agent"))]
-fn moments_taken(_: &str) -> Vec<String> {
-    Vec::new()
-}
 
 /// Returns what experiments have shown about a run.
 pub(crate) fn diagnosis(dir: &Path) -> Option<Diagnosis> {
@@ -94,15 +90,9 @@ impl<'a> Scene<'a> {
         let events = fault_events(&dir.join(FAULTS)).unwrap_or_default();
         let with_need = |span: FaultSpan| {
             let kind = *Kind::ALL.iter().find(|it| it.word() == span.kind)?;
-            let mut need = Need::of_record(kind, &span.what);
-            if kind == Kind::LoseUnsynced {
-                let told = events
-                    .iter()
-                    .filter(|it| it.fault == span.id)
-                    .flat_map(|it| it.told());
-                need.takes = told.flat_map(|(_, line)| moments_taken(line)).collect();
-            }
-            Some((span, need))
+            let own = events.iter().filter(|it| it.fault == span.id);
+            let event = own.max_by_key(|it| it.step == FaultStep::Inject)?;
+            Some((span, Need::of_event(kind, event)))
         };
         // The kill that follows each crash state is a part of its trial.
         let crash: Option<serde_json::Value> = std::fs::read(dir.join(CRASH))
@@ -193,12 +183,7 @@ impl<'a> Scene<'a> {
             .any(|it| it.1.may_restart() && it.0.overlaps(found.from, found.until));
         let harm = match Harm::of(&found.code, &found.title, self.is_alone && has_restarted) {
             // The sentence must not claim more than the proof does. Both harms count as one in a cause.
-            Harm::Lost
-                if found.explanation.contains("never learned whether")
-                    && !found.explanation.contains("acknowledged") =>
-            {
-                Harm::TakenBack
-            }
+            Harm::Lost if wording::is_unacknowledged(found) => Harm::TakenBack,
             harm => harm,
         };
         let signature = signature::of_finding(self.dir, found, &self.entries).unwrap_or_default();
@@ -215,9 +200,11 @@ impl<'a> Scene<'a> {
         };
         // The trial of a crash state adds the last warning of a server to its signature.
         let is_about_it = |it: &Diagnosis| {
-            it.cause.says.starts_with(&says) && it.cause.says.is_empty() == says.is_empty()
+            (it.cause.says.starts_with(&says)
+                || neutral(&it.cause.says).starts_with(&neutral(&says)))
+                && it.cause.says.is_empty() == says.is_empty()
         };
-        let diagnosis = self
+        let mut diagnosis = self
             .diagnosis
             .clone()
             .filter(is_about_it)
@@ -232,12 +219,21 @@ impl<'a> Scene<'a> {
                 },
                 ..Diagnosis::default()
             });
+        let complaints = [NO_RECOVERY, SUSPICIOUS_LOG]
+            .contains(&found.code.as_str())
+            .then(|| complaints::worst(&logs::read(self.dir), &self.entries));
+        diagnosis.cause.logs = complaints.as_ref().map(|it| it.keys().cloned().collect());
+        let logged = complaints
+            .iter()
+            .flatten()
+            .map(|it| format!("; a log says “{}”", inert(it.1, 100)));
         let detail = match signature::basis(&found.code, &found.title, found.until, &self.entries) {
             Some(Entry::Exit(it)) => it
                 .said
                 .reason()
                 .map(|line| format!("“{}”", inert(&reports::bug::message(line), 80))),
-            _ => (harm.is_vague() || harm == Harm::NoProgress).then(|| found.title.clone()),
+            _ => (harm.is_vague() || harm == Harm::NoProgress)
+                .then(|| found.title.clone() + &String::from_iter(logged)),
         };
         Sighting {
             harm,

@@ -3,6 +3,7 @@
 pub(crate) mod adapter_copy;
 mod adapter_files;
 pub(crate) mod causes;
+mod complaints;
 pub(crate) mod explained;
 pub(crate) mod logs;
 pub(crate) mod recipe;

@@ -151,6 +151,17 @@ pub(crate) fn awaited_until(lines: &[Line]) -> Duration {
     Duration::from_secs(ends.max().unwrap_or_default().as_secs_f64().ceil() as u64)
 }
 
+/// Returns the lines for the file of a bug. Its faults strike even if a fix has removed their moments.
+pub(crate) fn outliving_a_fix(lines: &[Line]) -> Vec<Line> {
+    let mut lines = lines.to_vec();
+    for line in &mut lines {
+        if let Some(Trigger::Moment(cue)) = &mut line.on {
+            *cue = cue.anyway();
+        }
+    }
+    lines
+}
+
 /// Formats a configuration whose script has these lines. Its paths are relative to `file`.
 pub(crate) fn text(layers: &Layers, lines: &[Line], file: &Path) -> Result<String, Failure> {
     let mut changed = layers.for_file(file).changed();
@@ -176,7 +187,7 @@ pub(crate) fn text(layers: &Layers, lines: &[Line], file: &Path) -> Result<Strin
         true => "faults: none\n",
         false => "schedule:\n  script:\n",
     });
-    for line in lines {
+    for line in &outliving_a_fix(lines) {
         let was = line
             .was
             .as_ref()

@@ -10,6 +10,8 @@ use history::Nanos;
 use reports::FindingEntry;
 use subject::health::{Ended, Entry, LastWords};
 
+use crate::cause::{neutral, wording};
+
 /// The number of words that count.
 const WORDS: usize = 24;
 /// Words that are part of a date.
@@ -93,8 +95,7 @@ pub(crate) fn basis<'a>(
 /// Returns the signature of a finding about a node, or of one whose code alone says too little. The words in this function are part of
 /// the ids in users' baselines, and must stay as they are.
 pub(crate) fn of_finding(run: &Path, found: &FindingEntry, entries: &[Entry]) -> Option<String> {
-    // A wrong notice of progress has the same codes as a message that was skipped or repeated.
-    if found.code.contains("poll") && found.title.contains("progress") {
+    if wording::is_about_progress(found) {
         return Some("progress".to_owned());
     }
     Some(shape(
@@ -145,9 +146,10 @@ pub(crate) fn last_words(signature: &str) -> &str {
 /// Returns whether a `found` signature is the `known` one. Two deaths are one if their first signs are, whatever was logged last. A known
 /// signature that has only last words takes all deaths with these.
 pub(crate) fn is_same(known: &str, found: &str) -> bool {
+    let (known, found) = (neutral(known), neutral(found));
     match known.split_once(FROM).zip(found.split_once(FROM)) {
         Some((known, found)) => known.1 == found.1,
-        None => known == last_words(found),
+        None => known == last_words(&found),
     }
 }
 

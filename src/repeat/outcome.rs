@@ -55,6 +55,8 @@ pub(crate) struct Outcome {
     pub(crate) story: story::Tally,
     pub(crate) findings: Vec<FindingEntry>,
     pub(crate) symptoms: Vec<Symptom>,
+    /// Whether a check has come to no conclusion.
+    pub(crate) has_open_check: bool,
     /// The crash states that were tried.
     pub(crate) crashes: Option<Tally>,
 }
@@ -86,8 +88,8 @@ pub(crate) struct Symptom {
     pub(crate) first_sign: Nanos,
     /// The bug to which experiments have shown it to belong.
     pub(crate) bug: Option<(Fingerprint, Cause)>,
-    /// The bug without whose conditions it has come again.
-    pub(crate) unlike: Option<Fingerprint>,
+    /// The bugs whose conditions do not suffice for it.
+    pub(crate) unlike: Vec<Fingerprint>,
     /// Whether it is a standstill that ended with its faults.
     pub(crate) is_cured: bool,
 }
@@ -113,6 +115,7 @@ impl Outcome {
             story: Default::default(),
             findings: Vec::new(),
             symptoms: Vec::new(),
+            has_open_check: false,
             crashes: None,
         };
         // A violation must not pass for a run that merely broke.
@@ -148,6 +151,10 @@ impl Outcome {
         if !why.is_empty() {
             outcome.why = why.join("; ");
         }
+        outcome.has_open_check = verdict
+            .checks
+            .iter()
+            .any(|it| it.verdict == reports::Conclusion::Unknown);
         outcome.faults = verdict.faults.injected;
         let injected = record.faults.iter().filter(|it| it.injected.is_some());
         outcome.kinds = injected.map(|it| it.kind.clone()).collect();
@@ -261,7 +268,7 @@ pub(super) fn symptoms(
             first_suspect: scene.first_suspect(&found),
             first_sign: found.until,
             bug: None,
-            unlike: None,
+            unlike: Vec::new(),
             is_cured: matches!(basis, Some(Entry::Standstill(_)))
                 && Health::read(dir.path())?.stalled.is_cured,
             id: Fingerprint::new(

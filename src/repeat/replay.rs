@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use checkers::health::{CRASHED, NO_RECOVERY, NO_RESTART};
 use files::secrets::BLOT;
 use history::Nanos;
 use nemesis::{
@@ -38,7 +39,7 @@ use crate::{
     execute,
     output::terminal::Terminal,
     process::signals::Signals,
-    publish::rejudge,
+    publish::{rate::Rate, rejudge},
     recorded::{
         recipe::{self, awaited_until},
         signature::Mark,
@@ -79,7 +80,7 @@ pub(crate) enum Tried {
         what: String,
         /// The directory of the try.
         dir: RunDir,
-        /// Whether it has shown the violation, or has a verdict without it.
+        /// Whether it has shown the violation, or could have. Other tries are no evidence.
         is_clear: bool,
         /// The duration of the try.
         took: Duration,
@@ -88,6 +89,20 @@ pub(crate) enum Tried {
     Broken(String),
     /// The user stopped the try.
     Interrupted,
+}
+
+impl Tried {
+    /// Returns whether the try has shown the violation, or `None` if it could not have.
+    pub(crate) fn shows(&self) -> Option<bool> {
+        match self {
+            Self::Judged {
+                hits,
+                is_clear: true,
+                ..
+            } => Some(!hits.is_empty()),
+            _ => None,
+        }
+    }
 }
 
 impl Replay {
@@ -221,7 +236,14 @@ impl Replay {
             .crashes()
             .and_then(|it| it.cause.clone())
         {
-            Some(cause) if cause == *seen.cause() => Beyond::Cause(cause),
+            Some(cause)
+                if (&cause.needs, &cause.says) == (&seen.cause().needs, &seen.cause().says) =>
+            {
+                Beyond::Cause(cause)
+            }
+            None if finding.is_some() && seen.cause().logs.is_some() && seen.cause().is_named() => {
+                Beyond::Outage(seen.cause().clone())
+            }
             _ if seen.harm.is_lack() && seen.had.iter().any(Need::may_restart) => Beyond::Lack,
             _ => Beyond::Nothing,
         };
@@ -413,9 +435,15 @@ impl Replay {
         Ok(recipe::text(&layers, &lines, file)? + &self.wanted.comments())
     }
 
-    /// Writes the configuration and the seed to a file for `schism run`.
-    pub(crate) fn write(&self, file: &Path) -> Result<(), Failure> {
-        let layers = self.layers.for_file(file);
+    /// Writes the configuration and the seed to a file for `schism run`, which repeats as often as the rate needs.
+    pub(crate) fn write(&self, file: &Path, rate: Rate) -> Result<(), Failure> {
+        let mut layers = self.layers.for_file(file);
+        if let Some(lines) = self.config()?.schedule.script() {
+            recipe::set_script(&mut layers, &recipe::outliving_a_fix(lines))?;
+        }
+        if rate.repeats() > 1 {
+            layers.set("repeat", rate.repeats().into(), SHRINK)?;
+        }
         let text = layers.to_yaml(&execute::seed_text(self.seed)) + &self.wanted.comments();
         files::write(file, |out| out.write_all(text.as_bytes()))
             .map_err(|e| Failure::infrastructure(format!("cannot write {}: {e}", file.display())))
@@ -482,8 +510,22 @@ impl Replay {
             what,
             dir,
             took: outcome.took,
-            is_clear: outcome.verdict.has_verdict(),
+            is_clear: !hits.is_empty() || self.is_miss(outcome),
         })
+    }
+
+    /// Returns whether a run without the violation has got far enough to show it. Nobody reads the data of a server that does not start.
+    fn is_miss(&self, outcome: &Outcome) -> bool {
+        let has = |code| outcome.findings.iter().any(|it| it.code == code);
+        let is_masked = has(NO_RESTART)
+            || has(NO_RECOVERY)
+            || has(CRASHED) && !self.wanted.signatures().is_empty();
+        match (outcome.verdict, &outcome.crashes) {
+            // Each state is a trial of its own.
+            (Ending::Fail, Some(states)) => 2 * (states.failed + states.undecided) < states.tried,
+            (Ending::Fail, None) => !(is_masked || outcome.has_open_check || self.fast),
+            (verdict, _) => verdict.has_verdict(),
+        }
     }
 }
 

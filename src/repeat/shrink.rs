@@ -6,10 +6,17 @@
 //! The search starts with the faults. It first drops all faults that were not active when the violation happened. Then it drops
 //! half of the remaining faults at a time, and finally single faults (see `smallest`). Each try ends shortly after its last fault
 //! is healed. The search keeps the directory of one try that shows the violation, and deletes the directories of the other tries.
+//!
+//! What is left is not yet the cause. Each of its conditions is then taken away for as many tries as the rate calls for.
 
 mod experiments;
+#[cfg(test)]
+mod tests;
 
-use std::time::{Duration, Instant};
+use std::{
+    collections::HashMap,
+    time::{Duration, Instant},
+};
 
 use history::Nanos;
 use kit::Deployment;
@@ -29,14 +36,16 @@ use crate::{
     cause::{Diagnosis, Need},
     config::{CRASHES, Config},
     output::terminal::Terminal,
-    publish::{bug::assignment, index, rate::Rate},
+    publish::{
+        bug::assignment,
+        index,
+        rate::{HITS, MOST, PATIENCE, RISK, Rate},
+    },
     registry,
 };
 
 /// How long a run continues after its last fault is healed.
 const MARGIN: Duration = Duration::from_secs(2);
-/// The number of consecutive broken tries that ends the search. A try is broken if it ends with an error instead of a verdict.
-const PATIENCE: u32 = 3;
 /// How long a run lasts before an episode that is tried alone.
 const WARM_UP: Duration = Duration::from_secs(3);
 /// The greatest number of faults in an episode.
@@ -82,6 +91,10 @@ pub(crate) struct Search<'a> {
     diagnosis: Diagnosis,
     /// Whether the violation has come with its faults moved to the beginning, so that the rests between them can go too.
     is_hasty: bool,
+    /// The tries of all candidates that were kept.
+    kept: Rate,
+    /// The misses of each candidate that has never shown the violation, by its configuration.
+    missed: HashMap<String, u32>,
 }
 
 /// The smallest run so far that shows the violation.
@@ -111,6 +124,10 @@ enum Until {
     Measured,
     /// After all tries, unless the first two agree.
     Sampled,
+    /// When there are enough hits for a rate.
+    Gauged,
+    /// As for `Decided`, but earlier misses of the same candidate count.
+    Refuted,
 }
 
 impl<'a> Search<'a> {
@@ -133,6 +150,8 @@ impl<'a> Search<'a> {
             best: None,
             diagnosis: Diagnosis::default(),
             is_hasty: false,
+            kept: Rate::default(),
+            missed: HashMap::new(),
         }
     }
 
@@ -201,7 +220,7 @@ impl<'a> Search<'a> {
         let hits = self.best.as_ref().map_or(0, |best| best.rate.hits);
         self.needed = hits.min(self.tries).div_ceil(2).max(1);
         let usual = (self.tries, self.needed);
-        // Two tries tell as much about a bug that has come each time.
+        // A fault that stays by chance here is tried again below.
         if self
             .best
             .as_ref()
@@ -209,19 +228,47 @@ impl<'a> Search<'a> {
         {
             (self.tries, self.needed) = (self.tries.min(2), 1);
         }
-        match whole.story() {
-            Some(_) => self.weaken_story()?,
-            None => {
-                self.drop_faults(whole, lines)?;
-                self.weaken_faults()?;
-            }
+        if whole.story().is_none() {
+            self.drop_faults(whole, lines)?;
         }
-        self.diagnosis.cause.tested = true;
+        if self.gauge(usual.0)? {
+            match whole.story() {
+                Some(_) => self.weaken_story()?,
+                None => {
+                    self.drop_conditions(whole)?;
+                    self.weaken_faults()?;
+                }
+            }
+            self.diagnosis.cause.tested = true;
+        }
         (self.tries, self.needed) = usual;
         if let Some(story) = self.best.as_ref().and_then(|best| best.replay.story()) {
             self.shorten(whole, story)?;
         }
         self.finish(options)
+    }
+
+    /// Measures the rate of the smallest run anew, since it was kept for its luck, and sets the tries that the experiments need. The
+    /// number that the user has `asked` for does for a bug that has never missed. Returns false if the bug is too rare.
+    fn gauge(&mut self, asked: u32) -> Result<bool, Stop> {
+        let Some(Best { replay, rate, .. }) = &self.best else {
+            return Ok(false);
+        };
+        let mut rate = *rate;
+        (self.tries, self.needed) = (MOST / 2, 1);
+        if self.kept.misses() > 0
+            || rate.hits < asked.min(HITS - 1)
+            || self.kept.hits < asked.min(HITS)
+        {
+            rate = self
+                .measure(replay.clone(), "the same, for its rate", Until::Gauged)?
+                .1;
+        }
+        self.tries = match self.kept.misses() {
+            0 => self.kept.enough(RISK).min(asked),
+            _ => rate.enough(RISK),
+        };
+        Ok(rate.hits > 0 && self.tries < MOST)
     }
 
     /// Takes steps out of a story, and then calls out of its steps. Nearly all candidates lack something that the violation needs, and
@@ -278,15 +325,9 @@ impl<'a> Search<'a> {
             let (fewer, stop) = smallest(lines, |part| self.with(whole, part, Until::Decided));
             lines = stop.map_or(Ok(fewer), Err)?;
         }
-        let (lines, stop) = smallest(lines, |part| self.with(whole, part, Until::Decided));
+        let (_, stop) = smallest(lines, |part| self.with(whole, part, Until::Decided));
         self.tries = tries;
-        if let Some(stop) = stop {
-            return Err(stop);
-        }
-        if lines.len() == 1 {
-            self.with(whole, &[], Until::Decided)?;
-        }
-        Ok(())
+        stop.map_or(Ok(()), Err)
     }
 
     /// Measures the rate, and takes away settings, nodes, keys and clients.
@@ -312,6 +353,10 @@ impl<'a> Search<'a> {
 
     /// Tries a run that injects only these faults.
     fn with(&mut self, whole: &Replay, lines: &[Line], until: Until) -> Result<bool, Stop> {
+        self.test(self.part(whole, lines)?, &faults(lines.len()), until)
+    }
+
+    fn part(&self, whole: &Replay, lines: &[Line]) -> Result<Replay, Failure> {
         let (mut part, lines) = (
             whole.clone(),
             &if self.is_hasty {
@@ -325,7 +370,7 @@ impl<'a> Search<'a> {
         if let Some(enough) = enough(lines).filter(|enough| *enough < time) {
             part.set_time(enough)?;
         }
-        self.test(part, &faults(lines.len()), until)
+        Ok(part)
     }
 
     /// Puts the settings of the server, and these options of the target, back to their defaults.
@@ -460,8 +505,7 @@ impl<'a> Search<'a> {
         what: &str,
         until: Until,
     ) -> Result<(bool, Rate), Stop> {
-        let mut rate = Rate::default();
-        let mut shown = None;
+        let (mut rate, mut shown, before) = (Rate::default(), None, self.made);
         if let Err(stop) = self.repeat(&candidate, until, &mut rate, &mut shown) {
             match shown {
                 // A few tries are better than no result.
@@ -472,13 +516,24 @@ impl<'a> Search<'a> {
             return Err(stop);
         }
         let kept = rate.hits >= self.needed;
+        // A file must also be repeated for the runs in which its moment does not come.
+        let all = Rate {
+            tries: self.made - before,
+            ..rate
+        };
+        match rate.hits {
+            0 if all.tries == 0 => return Ok((false, rate)),
+            0 => *self.missed.entry(candidate.to_yaml()).or_default() += rate.tries,
+            _ if kept => self.kept = self.kept.and(all),
+            _ => {}
+        }
         let again = self.best.as_mut().filter(|best| best.replay.is(&candidate));
         if let (Some(best), false) = (again, kept) {
-            best.rate.hits += rate.hits;
-            best.rate.tries += rate.tries;
+            best.rate = best.rate.and(all);
         }
         let word = match (rate.hits, kept) {
             (_, true) => "kept",
+            _ if rate.tries == 0 => "no verdict",
             (0, false) => "not reproduced",
             (_, false) => "too rare",
         };
@@ -487,7 +542,7 @@ impl<'a> Search<'a> {
             rate.hits, rate.tries
         ));
         match shown {
-            Some(shown) if kept => self.keep(candidate, rate, shown)?,
+            Some(shown) if kept => self.keep(candidate, all, shown)?,
             Some(shown) => self.remove(&shown.dir)?,
             None => {}
         }
@@ -502,13 +557,23 @@ impl<'a> Search<'a> {
         rate: &mut Rate,
         shown: &mut Option<Shown>,
     ) -> Result<(), Stop> {
-        let mut broken = 0;
-        while rate.tries < self.tries {
+        let (mut broken, mut unclear) = (0, 0);
+        let earlier = self
+            .missed
+            .get(&candidate.to_yaml())
+            .copied()
+            .unwrap_or_default();
+        // A candidate may lack what leads to its moment, and so never get a verdict.
+        while rate.tries < self.tries && unclear < self.tries {
             let (hits, misses) = (rate.hits, rate.tries - rate.hits);
             let enough = match until {
-                _ if self.is_brief => hits > 0 || misses == 2,
+                _ if self.is_brief => hits > 0 || misses + unclear == 2,
                 Until::Decided => hits >= self.needed || misses > self.tries - self.needed,
-                Until::Sampled => rate.tries == 2 && hits != 1,
+                Until::Sampled => rate.tries + unclear == 2 && hits != 1,
+                Until::Gauged => hits + u32::from(misses + self.kept.misses() == 0) >= HITS,
+                Until::Refuted => {
+                    hits >= self.needed || earlier + misses > self.tries - self.needed
+                }
                 Until::Measured => false,
             };
             if enough {
@@ -519,11 +584,18 @@ impl<'a> Search<'a> {
             }
             match (self.attempt)(candidate)? {
                 Tried::Judged {
-                    hits, dir, took, ..
+                    hits,
+                    dir,
+                    took,
+                    is_clear,
+                    ..
                 } => {
                     let hit = !hits.is_empty();
                     broken = 0;
-                    rate.add(hit);
+                    match is_clear {
+                        true => rate.add(hit),
+                        false => unclear += 1,
+                    }
                     self.made += 1;
                     self.longest = self.longest.max(took);
                     if hit && shown.is_none() {

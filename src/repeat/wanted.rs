@@ -44,6 +44,10 @@ pub(super) enum Beyond {
     Words(String),
     /// Whatever the run's own experiments trace to this cause.
     Cause(Cause),
+    /// An outage with the answer and the complaints of this cause.
+    Outage(Cause),
+    /// The failure of this cause, in a run that has only its conditions.
+    Within(Cause),
 }
 
 impl Wanted {
@@ -64,6 +68,10 @@ impl Wanted {
             Beyond::Nothing => by_mark,
             Beyond::Lack => by_mark || own.any(|it| it.seen.harm.is_lack()),
             Beyond::Words(says) => own.any(|it| is_same(says, &it.seen.cause().says)),
+            Beyond::Outage(cause) => {
+                own.any(|it| cause.compare_failure(it.seen.cause()) > Likeness::Other)
+            }
+            Beyond::Within(cause) => own.any(|it| cause.is_shown_alone_by(&it.seen)),
             Beyond::Cause(cause) => own.any(|it| it.seen.likeness(cause) > Likeness::Other),
         }
     }

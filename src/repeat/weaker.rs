@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use subject::exit::Failure;
 
 use super::replay::Replay;
-use crate::cause::{Cause, Met, Need, distinct};
+use crate::cause::{Cause, Need, distinct};
 
 const KILL: &str = "with a kill in place of the power loss";
 
@@ -36,7 +36,7 @@ fn with(line: &Line, kind: Kind, options: Value) -> Option<Line> {
 }
 
 /// Returns a line whose fault is of another kind, with the same aim.
-fn instead(line: &Line, kind: Kind) -> Option<Line> {
+pub(super) fn instead(line: &Line, kind: Kind) -> Option<Line> {
     with(
         line,
         kind,
@@ -157,35 +157,6 @@ impl Replay {
                     .map(|it| it.bare()),
             ),
         }
-    }
-
-    /// Returns the same script without the first condition of a cause, and with as much as possible of the rest.
-    pub(crate) fn without(&self, cause: &Cause) -> Result<Self, Failure> {
-        let mut other = self.clone();
-        let Some(need) = cause.essential(&cause.needs).first().copied() else {
-            return Ok(other);
-        };
-        let spare = |line: Line| match Need::of_line(&line) {
-            Some(own) if own.fault == Kind::Kill && *need == own.bare() => {
-                instead(&line, Kind::Terminate)
-            }
-            Some(own)
-                if need.takes.is_empty()
-                    && need.met_by(&own) == Met::Yes
-                    && (own.fault == need.fault || !need.at.is_empty()) =>
-            {
-                None
-            }
-            Some(own)
-                if own.fault == Kind::LoseUnsynced
-                    && (own.fault == need.fault || need.after.is_some()) =>
-            {
-                instead(&line, Kind::Kill)
-            }
-            _ => Some(line),
-        };
-        other.set_script(self.script()?.into_iter().filter_map(spare).collect())?;
-        Ok(other)
     }
 
     /// Returns a run whose live faults do what the crash states of a cause do, since a real filesystem decides by itself what it loses.

@@ -1,6 +1,7 @@
 target: { adapter: etcd, version: 3.7.5, settings: { snapshot-count: 100, snapshot-catchup-entries: 10 } }
 cluster: { lab: 3 }
 workload: set-full
+repeat: 12  # seen in 1 of 3
 run: { time: 16s, rate: 100/s, synced_start: true }
 schedule:
   script:

@@ -1,6 +1,7 @@
 target: { adapter: postgres, version: "18.6", replication: synchronous }
 cluster: { lab: 3 }
 workload: unique-ids
+repeat: 3  # seen in 2 of 2
 run: { time: 20s, rate: 200/s }
 schedule:
   script:

@@ -1,6 +1,7 @@
 target: { adapter: postgres, version: "18.6" }
 cluster: { lab: 1 }
 workload: register
+repeat: 3  # seen in 2 of 2
 run: { time: 12s, rate: 50/s }
 schedule:
   script:

@@ -1,6 +1,7 @@
 target: { adapter: rabbitmq, version: 4.2.5 }
 cluster: { lab: 1 }
 workload: queue
+repeat: 3  # seen in 2 of 2
 run: { time: 5s, rate: 30/s }
 schedule:
   script:

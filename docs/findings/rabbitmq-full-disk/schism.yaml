@@ -1,6 +1,7 @@
 target: { adapter: rabbitmq, version: 4.2.5 }
 cluster: { lab: 1 }
 workload: queue
+repeat: 5  # seen in 1 of 1
 run: { time: 10s, rate: 200/s }
 schedule:
   script:

@@ -1,6 +1,7 @@
 target: { adapter: rabbitmq, version: 4.2.5 }
 cluster: { lab: 1 }
 workload: consumers
+repeat: 12  # seen in 1 of 3
 run: { time: 20s, concurrency: 24, rate: 100/s }
 workloads: { consumers: { keys: 1 } }
 schedule:

@@ -1,6 +1,7 @@
 target: { adapter: redis, topology: cluster, version: 8.8.0 }
 cluster: { lab: 3 }
 workload: register
+repeat: 3  # seen in 2 of 2
 run: { time: 16s, rate: 50/s, synced_start: true }
 schedule:
   script:

@@ -1,6 +1,7 @@
 target: { adapter: zookeeper, version: 3.10.0 }
 cluster: { lab: 3 }
 workload: register
+repeat: 5  # seen in 1 of 1
 run: { time: 10s, rate: 50/s }
 schedule:
   script:

@@ -100,7 +100,7 @@ impl Trouble {
         Self::Slow,
     ];
 
-    /// Returns the trouble that the record of a fault describes. Its words are part of the format of `faults.jsonl`.
+    /// Returns the trouble that the words of a fault describe.
     pub fn recorded(what: &str) -> Option<Self> {
         let mut all =
             Self::DEFAULTS

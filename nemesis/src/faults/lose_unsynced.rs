@@ -107,9 +107,7 @@ impl Fault for LoseUnsynced {
     }
     choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
-        let mut rng = Pcg64::seed_from_u64(seed ^ 0x1057);
-        let survive = self.survive.choose(&mut rng).copied();
-        let survive = survive.unwrap_or(Survive::None);
+        let (survive, mut rng) = self.drawn(seed);
         let words = match survive {
             Survive::None => "power loss of",
             Survive::NoNames => {
@@ -130,6 +128,15 @@ impl Fault for LoseUnsynced {
     }
     fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
         process::wants_leader(&self.at, has_leader, seed)
+    }
+}
+
+impl LoseUnsynced {
+    /// Returns what survives the injection with this seed, and the source of its further choices.
+    pub(crate) fn drawn(&self, seed: u64) -> (Survive, Pcg64) {
+        let mut rng = Pcg64::seed_from_u64(seed ^ 0x1057);
+        let survive = self.survive.choose(&mut rng).copied();
+        (survive.unwrap_or(Survive::None), rng)
     }
 }
 

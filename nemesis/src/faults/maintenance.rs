@@ -102,6 +102,20 @@ impl Fault for Maintenance {
     }
     choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
+        Ok(self.with_chores(view, seed)?.0)
+    }
+    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
+        process::wants_leader(&self.at, has_leader, seed)
+    }
+}
+
+impl Maintenance {
+    /// Returns the plan, and the chore of each of its nodes.
+    pub(crate) fn with_chores(
+        &self,
+        view: &View<'_>,
+        seed: u64,
+    ) -> Result<(Plan, Vec<String>), Skip> {
         let administration = view
             .system
             .administration()
@@ -110,7 +124,7 @@ impl Fault for Maintenance {
         let aim = choice::draw(&self.at, process::defaults(view.has_leader), &mut rng);
         let mut notes = Vec::new();
         let chosen = choice::processes(view, &aim, &mut rng, &mut notes)?;
-        let (mut actions, mut words) = (Vec::new(), Vec::new());
+        let (mut actions, mut words, mut names) = (Vec::new(), Vec::new(), Vec::new());
         for node in chosen {
             let meant = |name: &String| self.chore.is_empty() || self.chore.contains(name);
             let mut chores = administration.chores(node);
@@ -125,6 +139,7 @@ impl Fault for Maintenance {
                 Command::script(script, [&[mark.as_str()], words].concat()).root()
             };
             let probe = script(LOOK, &[&look]).idempotent();
+            names.push(chore.name.clone());
             words.push(format!("{} {node}", chore.name));
             actions.push(Action {
                 node: node.name.clone(),
@@ -134,14 +149,12 @@ impl Fault for Maintenance {
                 probe: effect(node, probe, Expect::Prints("done".into()), Expect::Anything),
             });
         }
-        Ok(Plan {
+        let plan = Plan {
             nodes: actions.iter().map(|action| action.node.clone()).collect(),
             actions,
             notes,
             ..Plan::new(Kind::Maintenance, words.join(", "))
-        })
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
+        };
+        Ok((plan, names))
     }
 }

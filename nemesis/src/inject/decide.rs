@@ -10,7 +10,7 @@ use history::fault::FaultId;
 
 use super::Injector;
 use crate::{
-    Among, FaultSpec,
+    Among, Facts, FaultSpec,
     plan::{Leaders, Plan, Skip, View},
 };
 
@@ -24,7 +24,7 @@ pub(super) enum Declined {
 
 impl Injector {
     /// Plans a fault, and adds it to the list of faults in force. Both steps happen under one lock, so the plan of the next fault
-    /// always takes this fault into account. Returns the plan, and the effects of other faults that the plan assumes.
+    /// always takes this fault into account. Returns the plan, the effects of other faults that it assumes, and its facts.
     ///
     /// When a run is repeated, `before` can give the effects of the other faults that were in force in the original run. The
     /// fault is then planned as if those faults were in force now. `when` names the moment at which the fault strikes, if it has one.
@@ -34,7 +34,7 @@ impl Injector {
         spec: &FaultSpec,
         seed: u64,
         (before, when): (Option<&Among>, Option<String>),
-    ) -> Result<(Arc<Plan>, Among), Declined> {
+    ) -> Result<(Arc<Plan>, Among, Facts), Declined> {
         let has_leader = self.system.primaries().is_some();
         let wants = spec
             .fault()
@@ -61,27 +61,28 @@ impl Injector {
         let (apart, tight) = state.apart(self.cluster.nodes().len());
         let among = before.cloned().unwrap_or(Among { busy, apart, tight });
         let plan_among = |among: &Among| {
-            spec.fault().plan(
-                &View {
-                    fault,
-                    nodes: self.cluster.nodes(),
-                    control_addresses: &self.cluster.control_addresses,
-                    client_port: &client_port,
-                    net: self.net(),
-                    own_links: self.system.net().is_some(),
-                    processes: self.system.processes(),
-                    system: &*self.system,
-                    capabilities: &self.capabilities,
-                    has_leader,
-                    leaders: &leaders,
-                    busy: &among.busy,
-                    apart: &among.apart,
-                    tight: among.tight,
-                },
-                seed,
-            )
+            let view = View {
+                fault,
+                nodes: self.cluster.nodes(),
+                control_addresses: &self.cluster.control_addresses,
+                client_port: &client_port,
+                net: self.net(),
+                own_links: self.system.net().is_some(),
+                processes: self.system.processes(),
+                system: &*self.system,
+                capabilities: &self.capabilities,
+                has_leader,
+                leaders: &leaders,
+                busy: &among.busy,
+                apart: &among.apart,
+                tight: among.tight,
+            };
+            match spec {
+                FaultSpec::Maintenance(it) => it.with_chores(&view, seed),
+                _ => Ok((spec.fault().plan(&view, seed)?, Vec::new())),
+            }
         };
-        let mut plan = plan_among(&among).map_err(|Skip(why)| {
+        let (mut plan, chores) = plan_among(&among).map_err(|Skip(why)| {
             match !among.is_none() && plan_among(&Among::default()).is_ok() {
                 true => Declined::ForNow(why),
                 false => Declined::Anyway(why),
@@ -100,8 +101,12 @@ impl Injector {
             plan.what = format!("{}, {when}", plan.what);
         }
         let plan = Arc::new(plan);
-        state.enter(fault, &plan);
-        Ok((plan, among))
+        let facts = Facts {
+            chores,
+            ..Facts::foreseen(spec, seed, None)
+        };
+        state.enter(fault, &plan, facts.trouble);
+        Ok((plan, among, facts))
     }
 
     /// Asks the system repeatedly which nodes are leaders, until it names one, `limits.leader` has passed or the run is ending.

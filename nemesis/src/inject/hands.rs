@@ -9,7 +9,10 @@ use std::{
 use control::{Cluster, Command, ENDED_AT_ONCE, Error, Output, RemoteExt, TELLS};
 use history::fault::TOLD;
 
-use crate::plan::{Action, Ask, Probe};
+use crate::{
+    facts::{Facts, TOOK},
+    plan::{Action, Ask, Probe},
+};
 
 /// The pause before an undo is tried again.
 const AGAIN: Duration = Duration::from_millis(250);
@@ -33,10 +36,14 @@ pub(super) enum Answer {
 }
 
 /// Applies all actions at the same time. Returns the error messages, and the lines that the nodes have told for the record. Each
-/// message begins with the name of a node.
-pub(super) fn apply(cluster: &Cluster, actions: &[Action]) -> (Vec<String>, Vec<String>) {
+/// message begins with the name of a node. What the nodes have lost is added to the `facts`.
+pub(super) fn apply(
+    cluster: &Cluster,
+    actions: &[Action],
+    facts: &mut Facts,
+) -> (Vec<String>, Vec<String>) {
     let each = at_once(actions, |Action { node, apply, .. }| {
-        let (remote, mut told) = (cluster.remote(node), Vec::new());
+        let (remote, mut told, mut took) = (cluster.remote(node), Vec::new(), Vec::new());
         let done = remote.exec(apply).and_then(|output| {
             let text = String::from_utf8_lossy(&output.stdout);
             let lines = text.lines().filter_map(|line| line.strip_prefix(TELLS));
@@ -46,12 +53,18 @@ pub(super) fn apply(cluster: &Cluster, actions: &[Action]) -> (Vec<String>, Vec<
                     String::from_iter(text.chars().take(WIDTH))
                 )
             };
+            took.extend(
+                text.lines()
+                    .filter_map(|it| it.strip_prefix(TOOK))
+                    .map(str::to_owned),
+            );
             told.extend(lines.take(LINES).map(line));
             remote.succeeded(apply, with_reason(output))
         });
-        (done.err().map(|error| error.to_string()), told)
+        (done.err().map(|error| error.to_string()), told, took)
     });
-    let (errors, told): (Vec<_>, Vec<_>) = each.into_iter().unzip();
+    let (errors, told, took): (Vec<_>, Vec<_>, Vec<_>) = each.into_iter().collect();
+    facts.takes.extend(took.concat());
     (errors.into_iter().flatten().collect(), told.concat())
 }
 

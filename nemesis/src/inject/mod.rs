@@ -323,7 +323,7 @@ impl Injector {
         let sprung = self.sprung(fault, spec);
         let aimed = sprung.as_ref().map_or(spec, |(_, aimed)| aimed);
         let when = sprung.as_ref().map(|(trap, _)| trap.words());
-        let (plan, among) = match self.decide(fault, aimed, seed, (before, when)) {
+        let (plan, among, mut facts) = match self.decide(fault, aimed, seed, (before, when)) {
             Ok(decided) => decided,
             Err(Declined::ForNow(why)) if can_wait => {
                 return Outcome::Fail(Reason::with_detail(Order::NO_ROOM, &why));
@@ -333,6 +333,7 @@ impl Injector {
                 return self.not_injected(fault, &none, began, "skipped", &why);
             }
         };
+        facts.moment = sprung.as_ref().and_then(|(trap, _)| trap.moment());
         // The ledger records the order in a form in which the fault can be repeated exactly.
         let order = match sprung {
             Some((trap, _)) => Order::At {
@@ -379,7 +380,7 @@ impl Injector {
             self.vigil.hold(fault, &held);
         }
         let began = (self.clock)();
-        let (errors, told) = hands::apply(&self.cluster, &plan.actions);
+        let (errors, told) = hands::apply(&self.cluster, &plan.actions, &mut facts);
         self.disarm(fault);
         let applied = errors.is_empty();
         if applied && ends == Ends::WhileApplied {
@@ -388,7 +389,8 @@ impl Injector {
         let detail = (!applied)
             .then(|| errors.join("; "))
             .into_iter()
-            .chain(told);
+            .chain(told)
+            .chain(applied.then(|| facts.line()));
         let detail = Vec::from_iter(detail).join("\n");
         self.tell(fault, &plan, FaultStep::Inject, began, applied, detail);
         if !applied {

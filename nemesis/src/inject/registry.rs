@@ -29,6 +29,8 @@ pub(super) struct State {
 
 struct Active {
     plan: Arc<Plan>,
+    /// How the disk fails, if that is the fault.
+    trouble: Option<Trouble>,
     /// Whether a thread is injecting or healing the fault now.
     worked_on: bool,
 }
@@ -48,11 +50,7 @@ impl State {
     pub(super) fn busy_for(&self, kind: Kind) -> BTreeMap<String, FaultId> {
         let mut busy = self.busy();
         if matches!(kind, Kind::Maintenance | Kind::MoveLeader) {
-            let delays = |plan: &Plan| {
-                plan.kind == Kind::Disk
-                    && Trouble::recorded(&plan.what).is_some_and(Trouble::only_delays)
-            };
-            busy.retain(|_, fault| !delays(&self.active[fault].plan));
+            busy.retain(|_, fault| !self.active[fault].trouble.is_some_and(Trouble::only_delays));
         }
         busy
     }
@@ -104,11 +102,12 @@ impl State {
         self.active.contains_key(&fault)
     }
     /// Adds a fault that is about to be injected.
-    pub(super) fn enter(&mut self, fault: FaultId, plan: &Arc<Plan>) {
+    pub(super) fn enter(&mut self, fault: FaultId, plan: &Arc<Plan>, trouble: Option<Trouble>) {
         self.active.insert(
             fault,
             Active {
                 plan: Arc::clone(plan),
+                trouble,
                 worked_on: true,
             },
         );

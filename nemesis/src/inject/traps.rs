@@ -53,6 +53,8 @@ pub(crate) struct Trap {
     nodes: Vec<(Node, Positions)>,
     /// The node on which the moment has come.
     there: Option<String>,
+    /// Whether the moment has not come, and the fault strikes there anyway.
+    is_overdue: bool,
 }
 
 /// What a node has done since it was last asked.
@@ -95,10 +97,16 @@ impl Traps {
 }
 
 impl Trap {
+    /// Returns the moment, if it has come.
+    pub(super) fn moment(&self) -> Option<String> {
+        (!self.is_overdue).then(|| self.ambush.cue.moment())
+    }
+
     /// Returns the words that say when a fault struck.
     pub(super) fn words(&self) -> String {
         let (cue, there) = (&self.ambush.cue, self.there.as_deref().unwrap_or_default());
         let when = match (self.ambush.hold, cue.alone) {
+            _ if self.is_overdue => "after waiting in vain for",
             (true, true) => "during a slow",
             (true, false) => "just before",
             (false, _) => "after",
@@ -222,6 +230,7 @@ impl Injector {
                 armed,
                 nodes,
                 there: None,
+                is_overdue: false,
             },
         );
     }
@@ -268,14 +277,22 @@ impl Injector {
             return Some(Carried::Reached(there));
         }
         let waited = (self.clock)().since(self.traps.lock().get(&fault)?.armed);
-        ambush
-            .cue
-            .within
-            .filter(|within| waited >= within.0)
-            .map(|_| {
-                self.give_up(fault);
-                Carried::NotReached
-            })
+        if waited < ambush.cue.within?.0 {
+            return None;
+        }
+        if ambush.cue.anyway {
+            let busy = self.registry.lock().busy();
+            let mut traps = self.traps.lock();
+            let trap = traps.get_mut(&fault)?;
+            let free = trap
+                .nodes
+                .iter()
+                .find(|it| !busy.contains_key(&it.0.name))?;
+            (trap.there, trap.is_overdue) = (Some(free.0.name.clone()), true);
+            return trap.there.clone().map(Carried::Reached);
+        }
+        self.give_up(fault);
+        Some(Carried::NotReached)
     }
 
     /// Removes all traps, and records that their moments were not reached.

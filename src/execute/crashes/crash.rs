@@ -4,7 +4,7 @@ use history::{
     Nanos,
     fault::{FaultEvent, FaultId, FaultStep, TOLD},
 };
-use nemesis::Kind;
+use nemesis::{Facts, Kind};
 use serde::{Deserialize, Serialize};
 
 /// The time from a crash to the start of the servers, in the record of a trial.
@@ -45,6 +45,7 @@ impl Crash {
 pub(super) struct Fault {
     pub(super) kind: Kind,
     pub(super) what: String,
+    pub(super) facts: Facts,
     pub(super) nodes: Vec<String>,
     /// What the nodes tell of it, each line with the name of its node.
     pub(super) told: Vec<(String, String)>,
@@ -68,7 +69,8 @@ impl Fault {
         let told = self
             .told
             .iter()
-            .map(|(node, line)| format!("{TOLD}{node}: {line}"));
+            .map(|(node, line)| format!("{TOLD}{node}: {line}"))
+            .chain([self.facts.line()]);
         let steps = [
             (
                 FaultStep::Inject,

@@ -90,7 +90,7 @@ impl Task {
         let own = all.filter(move |it| {
             it.step == FaultStep::Inject && it.kind == kind.word() && it.time <= at
         });
-        own.map(move |it| (it.until, Need::of_record(kind, &it.what)))
+        own.map(move |it| (it.until, Need::of_event(kind, it)))
     }
 
     fn chores(&self) -> Vec<Need> {

@@ -165,8 +165,16 @@ impl Origin {
                 .map(move |line| (node.clone(), format!("{dir}{line}")))
         });
         let mut faults = crash::until(&self.faults, at);
+        let (mut facts, taken) = (nemesis::Facts::default(), self.recording.taken(state));
+        facts.moment = state
+            .moment
+            .as_deref()
+            .filter(|_| taken.moments.is_empty())
+            .map(Into::into);
+        (facts.torn, facts.takes) = (taken.is_torn, taken.moments);
         let fault = Fault {
             kind,
+            facts,
             what: format!("{words} {} {when}", nodes.join(" ")),
             nodes: nodes.to_vec(),
             told: told.collect(),

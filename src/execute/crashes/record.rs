@@ -187,8 +187,11 @@ fn do_chore(log: &Log, node: &Node, chore: &Chore) -> Fault {
     let (said, ended) = (remote.run(&run), clock.now());
     let text = said.as_ref().map(|it| it.text()).unwrap_or_default();
     let told = text.lines().filter_map(|line| line.strip_prefix(TELLS));
+    let mut facts = nemesis::Facts::default();
+    facts.chores.push(chore.name.clone());
     Fault {
         kind: Kind::Maintenance,
+        facts,
         what: format!("{} on {node}", chore.name),
         nodes: vec![node.name.clone()],
         told: told

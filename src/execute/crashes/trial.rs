@@ -245,6 +245,7 @@ impl Log {
     pub(super) fn kill(&self, why: &str, times: [Nanos; 3]) -> Fault {
         Fault {
             kind: Kind::Kill,
+            facts: nemesis::Facts::default(),
             what: format!("kill -9 {}{why}", self.meta.nodes.join(" ")),
             nodes: self.meta.nodes.clone(),
             told: Vec::new(),

@@ -1,15 +1,13 @@
-//! What a job does with bugs: it tries those of earlier hunts, tells a finding from a known bug, confirms it, and finds its cause.
+//! What a job does with bugs: it tries those of earlier hunts, confirms a new one, and finds its cause.
 
 use std::time::{Duration, Instant};
 
-use reports::{across::Fingerprint, escape::inert, hunt::Standing};
-use runner::store::RunDir;
+use reports::{escape::inert, hunt::Standing};
 use serde_json::json;
 use subject::exit::Failure;
 
-use super::{BEAT, Drive};
+use super::Drive;
 use crate::{
-    cause::Cause,
     config::DEFAULT_FILE,
     hunt::{
         earlier::Earlier,
@@ -17,7 +15,7 @@ use crate::{
         swarm::Plan,
     },
     repeat::{
-        outcome::{Outcome, Symptom},
+        outcome::Outcome,
         replay::{Replay, Tried},
         shrink::discard,
     },
@@ -32,12 +30,12 @@ const RETRYING: u32 = 3;
 
 impl Drive<'_> {
     /// Returns the time that experiments may take after the search.
-    fn overtime(&self) -> Duration {
+    pub(super) fn overtime(&self) -> Duration {
         (self.terms.budget / EXAMINING).max(LEAST.min(self.terms.budget * 2))
     }
 
     /// Makes a try, unless the user has stopped the hunt or its time `until` has come. Returns its runs, the one that was judged first.
-    fn attempt(
+    pub(super) fn attempt(
         &self,
         job: usize,
         replay: &Replay,
@@ -51,7 +49,7 @@ impl Drive<'_> {
         replay.judge(outcome, &self.store)
     }
 
-    fn discard(&self, runs: &[Outcome]) -> Result<(), Failure> {
+    pub(super) fn discard(&self, runs: &[Outcome]) -> Result<(), Failure> {
         runs.iter()
             .flat_map(|it| &it.dir)
             .try_for_each(|dir| discard(dir, &self.aside()))
@@ -139,57 +137,6 @@ impl Drive<'_> {
         Ok(tasks)
     }
 
-    /// Returns the bug to which a finding belongs although it had further faults: the run does not show it without that bug's conditions.
-    /// Unless this hunt has seen the bug, the run must also show it again with them.
-    pub(super) fn attribute(
-        &self,
-        job: usize,
-        dir: &RunDir,
-        symptom: &mut Symptom,
-    ) -> Option<(Fingerprint, Cause)> {
-        while self.state().retrying > 0 {
-            std::thread::sleep(BEAT);
-        }
-        let suspect = self
-            .state()
-            .tally
-            .suspect(&symptom.seen)
-            .filter(|_| symptom.unlike.is_none() && symptom.bug.is_none());
-        let (id, cause, is_there) = suspect
-            .filter(|_| self.disposable && self.terms.args.tries > 0 && symptom.caveat.is_none())?;
-        self.doing(
-            job,
-            format!(
-                "trying without the conditions of {id}: {}",
-                symptom.finding.title
-            ),
-        );
-        // After an error, the finding keeps an entry of its own, whose examination reports it.
-        let mut whole = Replay::of(
-            &format!("{}/{}", dir.id(), symptom.finding.number),
-            None,
-            &self.aside(),
-        )
-        .ok()?;
-        whole.config().ok()?.schedule.script()?;
-        whole.end_at(symptom.finding.until).ok()?;
-        whole.wanted.by_words(symptom.seen.cause());
-        let shows = |replay: &Replay| {
-            let (tried, runs) = self
-                .attempt(job, replay, self.terms.budget + self.overtime())
-                .ok()?;
-            self.discard(&runs).ok()?;
-            match tried {
-                Tried::Judged { hits, is_clear, .. } if is_clear || !hits.is_empty() => {
-                    Some(!hits.is_empty())
-                }
-                _ => None,
-            }
-        };
-        symptom.unlike = shows(&whole.without(&cause).ok()?)?.then(|| id.clone());
-        (symptom.unlike.is_none() && (is_there || shows(&whole)?)).then_some((id, cause))
-    }
-
     /// Tries a bug again until it has come once more, and leaves the rest until the search has ended.
     pub(super) fn confirm(&self, job: usize, mut task: Task) -> Result<(), Failure> {
         let (began, budget) = (Instant::now(), self.terms.budget);
@@ -256,10 +203,8 @@ impl Drive<'_> {
         let deadline = Instant::now() + until.saturating_sub(now) / (1 + rivals as u32 / 2);
         state.waiting = waiting;
         drop(state);
-        match self
-            .attribute(job, &task.dir, &mut task.symptom)
-            .filter(|it| it.0 != task.bug)
-        {
+        self.attribute(job, &task.dir, &mut task.symptom, true)?;
+        match task.symptom.bug.clone().filter(|it| it.0 != task.bug) {
             Some((id, cause)) => self.state().tally.join(&task.bug, (&id, &cause)),
             None => self.examine(job, &mut task, (deadline, false), until)?,
         }

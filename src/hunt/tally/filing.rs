@@ -31,6 +31,15 @@ pub(in crate::hunt) struct Filed {
     pub(super) is_news: bool,
 }
 
+/// A bug whose conditions may suffice for a finding.
+pub(in crate::hunt) struct Suspect {
+    pub(in crate::hunt) id: Fingerprint,
+    pub(in crate::hunt) cause: Cause,
+    pub(in crate::hunt) is_accepted: bool,
+    /// Whether this hunt has seen it.
+    pub(in crate::hunt) is_there: bool,
+}
+
 /// What is remembered of an entry while the hunt lasts.
 #[derive(Default)]
 pub(super) struct Notes {
@@ -86,16 +95,42 @@ impl Tally {
             .filter(move |it| is_tested || !is_gone(it.0))
     }
 
-    /// Returns the bug whose narrow conditions a finding had among others, if it has no bug yet, and whether this hunt has seen that bug.
-    pub(in crate::hunt) fn suspect(&self, seen: &Sighting) -> Option<(Fingerprint, Cause, bool)> {
-        let mut among = self
-            .causes(seen.cause())
-            .filter(|it| it.1.is_narrow() && seen.likeness(it.1) == Likeness::Among);
-        let (id, cause) = among.next().filter(|_| {
-            self.causes(seen.cause())
-                .all(|it| seen.likeness(it.1) != Likeness::Same)
-        })?;
-        Some((id.clone(), cause.clone(), self.record.bug(id).is_some()))
+    /// Returns the bugs that fail as a finding does and may suffice for it, unless its place is clear.
+    pub(in crate::hunt) fn suspects(&self, symptom: &Symptom) -> Vec<Suspect> {
+        let seen = &symptom.seen;
+        if symptom.bug.is_some()
+            || symptom.caveat.is_some()
+            || symptom.ids().all(|id| self.accepts(id))
+        {
+            return Vec::new();
+        }
+        let mut all: Vec<Suspect> = Vec::new();
+        for (id, cause) in self.causes(seen.cause()) {
+            let is_accepted = self.accepts(id);
+            let is_likely = match seen.likeness(cause) {
+                Likeness::Same => {
+                    all.retain(|it| it.is_accepted && !is_accepted);
+                    break;
+                }
+                Likeness::Among => true,
+                Likeness::Perhaps => {
+                    is_accepted
+                        && !seen.cause().tested
+                        && cause.compare_failure(seen.cause()) == Likeness::Same
+                }
+                Likeness::Other => false,
+            };
+            if is_likely && !symptom.unlike.contains(id) && all.iter().all(|it| it.id != *id) {
+                let is_there = self.record.bug(id).is_some();
+                all.push(Suspect {
+                    id: id.clone(),
+                    cause: cause.clone(),
+                    is_accepted,
+                    is_there,
+                });
+            }
+        }
+        all
     }
 
     /// Returns the id and the standing of the entry for a symptom, and its cause unless the entry stands for the symptom itself.
@@ -150,11 +185,16 @@ impl Tally {
 
     /// Returns an entry that waits for experiments which would do for this symptom too.
     fn open_entry(&self, symptom: &Symptom) -> Option<Fingerprint> {
+        let found = symptom.seen.cause();
+        // The id of a failed server's symptom has our own names, and lacks the complaints.
+        let is_alike = |first: &Symptom| match found.says.is_empty() {
+            true => first.id == symptom.id,
+            false => first.seen.cause().compare_failure(found) == Likeness::Same,
+        };
         let has_symptom = |id| {
-            self.notes.get(id).is_some_and(|it| {
-                it.symptom
-                    .as_ref()
-                    .is_some_and(|it| (&it.id, &it.unlike) == (&symptom.id, &symptom.unlike))
+            let first = self.notes.get(id).and_then(|it| it.symptom.as_ref());
+            first.is_some_and(|first| {
+                is_alike(first) && symptom.unlike.iter().all(|it| first.unlike.contains(it))
             })
         };
         let all = self
@@ -174,7 +214,9 @@ impl Tally {
         };
         all.iter()
             .find(fits)
-            .or(all.get(OPEN - 1))
+            .or(all
+                .get(OPEN - 1)
+                .filter(|_| found.says.is_empty() || found.is_named()))
             .map(|it| it.0.clone())
     }
 
@@ -380,10 +422,14 @@ impl Tally {
                 .unwrap_or_default();
             // Shrinking may slip from a new bug to a known one, which must not make the first finding known.
             let first = self.notes.get(id).and_then(|it| it.symptom.as_ref());
-            let has_slipped = |(other, its): &(&Fingerprint, &Cause)| {
-                first.is_some_and(|it| {
-                    it.unlike.as_ref() == Some(other) || it.seen.likeness(its) == Likeness::Other
-                })
+            // Nor may the faults that several findings happen to share.
+            let least = if cause.tested {
+                Likeness::Perhaps
+            } else {
+                Likeness::Same
+            };
+            let has_slipped = |(_, its): &(&Fingerprint, &Cause)| {
+                first.is_some_and(|it| it.seen.likeness(its) < least)
             };
             let is_behind = |other: &Fingerprint| open[place..].iter().any(|it| it.0 == *other);
             let same = self.causes(cause).find(|it| {

@@ -72,7 +72,7 @@ fn failure(code: &str, caveat: Option<&str>) -> Outcome {
         first_suspect: None,
         first_sign: history::Nanos(0),
         bug: None,
-        unlike: None,
+        unlike: Vec::new(),
         is_cured: false,
     };
     Outcome {

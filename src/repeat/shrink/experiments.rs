@@ -17,7 +17,7 @@ use crate::{
 impl Search<'_> {
     /// Tries a candidate that the words describe. One that the target refuses is not kept.
     pub(super) fn experiment(&mut self, candidate: Replay, what: &str) -> Result<bool, Stop> {
-        match self.measure(candidate, what, Until::Decided) {
+        match self.measure(candidate, what, Until::Refuted) {
             Ok((kept, rate)) => {
                 self.diagnosis.count(what, rate.hits, rate.tries);
                 Ok(kept)
@@ -29,6 +29,23 @@ impl Search<'_> {
 
     fn smallest(&self) -> Option<Replay> {
         self.best.as_ref().map(|best| best.replay.clone())
+    }
+
+    /// Takes each kind of fault out of the script.
+    pub(super) fn drop_conditions(&mut self, whole: &Replay) -> Result<(), Stop> {
+        let mut tried = Vec::new();
+        while let Some(best) = self.smallest()
+            && let Some(need) = best.conditions().into_iter().find(|it| !tried.contains(it))
+        {
+            let mut lines = best.script()?;
+            lines.retain(|line| Need::of_line(line).is_none_or(|it| it.bare() != need));
+            self.experiment(
+                self.part(whole, &lines)?,
+                &format!("without {}", need.words()),
+            )?;
+            tried.push(need);
+        }
+        Ok(())
     }
 
     /// Makes each fault of the script as weak as it can be.

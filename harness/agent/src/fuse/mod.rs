@@ -290,10 +290,12 @@ fn run(deed: Deed) -> Result<Option<String>, Error> {
             let [mark, prefix] = &mark[..] else {
                 return Ok(Some(json(&power::cut(&place, outage)?)));
             };
-            let taken = power::cut_and_check(&place, outage, mark)?.taken;
-            Ok(Some(String::from_iter(
-                taken.iter().map(|line| format!("{prefix}{line}\n")),
-            )))
+            let lost = power::cut_and_check(&place, outage, mark)?;
+            let words = lost.taken.iter().map(|line| format!("{prefix}{line}\n"));
+            let dir = prefix.trim_start_matches(::control::TELLS);
+            Ok(Some(
+                taken::for_nemesis(&lost.facts, dir) + &String::from_iter(words),
+            ))
         }
         Deed::Lost { mark, dirs } => {
             let shown = |dir: &&PathBuf| {

@@ -46,6 +46,9 @@ pub(super) struct Lost {
     pub(super) names: u64,
     /// What was lost, in words, the most telling first.
     pub(super) taken: Vec<String>,
+    /// The same as facts.
+    #[serde(default)]
+    pub(super) facts: std::collections::BTreeSet<taken::Taken>,
 }
 
 impl State {
@@ -82,6 +85,7 @@ impl State {
             .names
             .take_back(&*self.nodes.get(INodeNo::ROOT)?, kernel)?;
         lines.extend(undone.iter().map(taken::of_name));
+        lost.facts = taken::facts(&lines);
         lost.taken = taken::in_order(lines);
         self.invalidate(kernel);
         self.let_go();

@@ -241,7 +241,11 @@ fn compare(before: &BTreeMap<PathBuf, u64>, after: &BTreeMap<PathBuf, u64>) -> L
     for (path, size) in before {
         let name = path.display().to_string();
         lines.extend(match after.get(path) {
-            None => Some((Rank::Named, format!("{name}: gone, with {size} bytes"))),
+            None => Some((
+                Rank::Named,
+                format!("{name}: gone, with {size} bytes"),
+                Vec::new(),
+            )),
             Some(left) => (left != size).then(|| taken::of_size(&name, (*size, *left))),
         });
         lost.bytes += size.saturating_sub(after.get(path).copied().unwrap_or(0));
@@ -250,9 +254,11 @@ fn compare(before: &BTreeMap<PathBuf, u64>, after: &BTreeMap<PathBuf, u64>) -> L
         lines.push((
             Rank::Renamed,
             format!("{}: back, with {size} bytes", path.display()),
+            Vec::new(),
         ));
     }
     lost.files = lines.len() as u64;
+    lost.facts = taken::facts(&lines);
     lost.taken = taken::in_order(lines);
     lost
 }

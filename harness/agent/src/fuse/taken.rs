@@ -2,6 +2,7 @@
 //! was missing: `nodes.conf: 544 bytes → 0; renamed 3 s earlier; never synced`.
 
 use std::{
+    collections::BTreeSet,
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -43,7 +44,15 @@ pub(super) enum Rank {
     Named,
 }
 
-pub(super) type Line = (Rank, String);
+/// An operation whose effect was lost, and its file.
+pub(super) type Taken = (String, String);
+
+/// A loss in words, with its rank and its facts.
+pub(super) type Line = (Rank, String, Vec<Taken>);
+
+fn taken(operation: &str, path: &str) -> Taken {
+    (operation.to_owned(), path.to_owned())
+}
 
 /// Formats an age: `3 s`, `40 ms`.
 fn ago(age: Duration) -> String {
@@ -64,14 +73,18 @@ pub(super) fn of_size(path: &str, (before, after): (u64, u64)) -> Line {
     } else {
         Rank::Written
     };
-    (rank, format!("{path}: {} → {after}", bytes(before)))
+    (
+        rank,
+        format!("{path}: {} → {after}", bytes(before)),
+        vec![taken("write", path)],
+    )
 }
 
 /// Returns the line for a file, unless it has lost nothing.
 pub(super) fn of_file(path: &str, loss: &Loss, past: &Past) -> Option<Line> {
     let (mut rank, mut parts) = (Rank::Written, Vec::new());
     if loss.sizes.0 != loss.sizes.1 {
-        let (by_size, text) = of_size(path, loss.sizes);
+        let (by_size, text, _) = of_size(path, loss.sizes);
         (rank, parts) = (by_size, vec![text]);
     }
     let writes = Vec::from_iter(loss.lost.iter().filter(|one| !one.is_size()));
@@ -133,9 +146,15 @@ pub(super) fn of_file(path: &str, loss: &Loss, past: &Past) -> Option<Line> {
         (None, false) => "not synced since".to_owned(),
     });
     let text = parts.join("; ");
+    let is_resized = loss.lost.iter().any(|one| one.is_size());
+    let is_written = !writes.is_empty()
+        || loss.forgotten
+        || loss.sizes.0 != loss.sizes.1 && (loss.sizes.1 == 0 || !is_resized);
+    let mut facts = Vec::from_iter(is_written.then(|| taken("write", path)));
+    facts.extend(is_resized.then(|| taken("truncate", path)));
     Some(match loss.sizes.0 == loss.sizes.1 {
-        true => (rank, format!("{path}: {text}")),
-        false => (rank, text),
+        true => (rank, format!("{path}: {text}"), facts),
+        false => (rank, text, facts),
     })
 }
 
@@ -145,6 +164,11 @@ pub(super) fn of_name(undone: &Undone) -> Line {
         Deed::Creation => (Rank::Named, "creation".to_owned()),
         Deed::Removal => (Rank::Named, "removal".to_owned()),
         Deed::Rename(from) => (Rank::Renamed, format!("rename from {}", from.display())),
+    };
+    let (operation, file) = match &undone.deed {
+        Deed::Creation => ("create", &undone.path),
+        Deed::Removal => ("remove", &undone.path),
+        Deed::Rename(from) => ("rename", from),
     };
     let size = undone.size.map(|size| format!(" ({})", bytes(size)));
     let directory = match undone.path.parent().filter(|it| *it != Path::new("")) {
@@ -159,10 +183,27 @@ pub(super) fn of_name(undone: &Undone) -> Line {
     (
         rank,
         format!("{path}: {deed} undone{size}; made {age} earlier; {directory} was not synced"),
+        vec![taken(operation, &file.to_string_lossy())],
     )
 }
 
-/// Reads a line back. Returns the moments whose effect was lost: `write log.#`.
+/// Returns the facts of all lines.
+pub(super) fn facts(lines: &[Line]) -> BTreeSet<Taken> {
+    lines.iter().flat_map(|it| it.2.clone()).collect()
+}
+
+/// Returns the lines from which the nemesis learns the moments whose effect was lost. `dir` goes before the names of files.
+pub(super) fn for_nemesis(facts: &BTreeSet<Taken>, dir: &str) -> String {
+    let line = |(operation, path): &Taken| {
+        // The causes in users' baselines have no directory before the old name of a file.
+        let dir = if operation == "rename" { "" } else { dir };
+        let path = format!("{dir}{path}").replace(char::is_control, "?");
+        format!("schism took: {operation} {}\n", of_path(&path))
+    };
+    facts.iter().map(line).collect()
+}
+
+/// Reads a line of a run that has recorded no facts. Returns the moments whose effect was lost: `write log.#`.
 pub fn moments_taken(line: &str) -> Vec<String> {
     let (path, rest) = line.split_once(": ").unwrap_or_default();
     let moment = |part: &str| match part.split_once(" undone").map(|it| it.0) {
@@ -184,10 +225,10 @@ pub fn moments_taken(line: &str) -> Vec<String> {
 
 /// Returns the texts of the lines by their rank.
 pub(super) fn in_order(mut lines: Vec<Line>) -> Vec<String> {
-    lines.sort_by_key(|(rank, _)| *rank);
+    lines.sort_by_key(|it| it.0);
     let more = lines.len().saturating_sub(LINES);
     // A name may have any character.
-    let plain = |(_, text): Line| text.replace(char::is_control, "?");
+    let plain = |(_, text, _): Line| text.replace(char::is_control, "?");
     let texts = lines.into_iter().take(LINES).map(plain);
     texts
         .chain((more > 0).then(|| format!("and {more} more")))
@@ -222,7 +263,9 @@ mod tests {
             forgotten: false,
             uncovered: 0,
         };
-        let text = of_file("f", &loss, past).unwrap().1;
+        let (_, text, facts) = of_file("f", &loss, past).unwrap();
+        let told = for_nemesis(&BTreeSet::from_iter(facts), "");
+        assert_eq!(told, format!("schism took: {}\n", moments_taken(&text)[0]));
         let words = Vec::from_iter(text.split(' '));
         let word = |pair: &[&str]| {
             if pair[1] == "s" {

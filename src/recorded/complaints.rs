@@ -1,0 +1,57 @@
+//! Tells one outage from another by what the servers have logged since their last starts.
+
+use std::{collections::BTreeMap, sync::LazyLock};
+
+use regex::{Regex, RegexSet};
+use reports::NodeLog;
+use subject::health::{Entry, leads::USUAL};
+
+use super::signature::shape;
+use crate::cause::neutral;
+
+/// The line with which schism marks each start of a server in its log.
+const START: &str = "=== schism starts";
+/// The largest number of complaints that count.
+const MOST: usize = 3;
+
+/// Lines that report a warning, an error, harm to the data, and what any fault brings about.
+static SIGNS: LazyLock<[Regex; 4]> = LazyLock::new(|| {
+    let patterns = [
+        r#"\b(warn|warning|wrn)\b|"s":"W""#,
+        r#"^[^{]{0,60}\b(err|error|fatal|ftl|critical|severe)\b|"(level|s)":"(error|fatal|E|F)""#,
+        r"\b(delet|purg|orphan|corrupt|damag|inconsisten|mismatch)",
+        r"connect|time.?out|timed out|deadline|unreachable|broken pipe|socket|\beof\b|leader|quorum|heartbeat|shutting down|starting up|\bpeer|deadlock|serializ|duplicate key|already exists",
+    ];
+    patterns.map(|it| {
+        Regex::new(&format!("(?i){}", it.replace(r"\b", r"(?-u:\b)")))
+            .expect("the pattern is valid")
+    })
+});
+
+/// Returns the first complaints of the worst sort, each by its shape. Leads and harm to the data are worse than other errors. Other
+/// warnings differ from run to run, and do not count.
+pub(super) fn worst(logs: &[NodeLog], entries: &[Entry]) -> BTreeMap<String, String> {
+    let own = entries.iter().flat_map(|entry| match entry {
+        Entry::Terms(terms) => &terms.log_patterns[..],
+        _ => &[],
+    });
+    let leads = RegexSet::new(own.map(String::as_str).chain(USUAL)).unwrap_or_default();
+    let [warning, error, harm, usual] = &*SIGNS;
+    let (mut grave, mut others) = (BTreeMap::new(), BTreeMap::new());
+    let lives = logs.iter().filter_map(|log| log.text.rsplit(START).next());
+    for line in lives.flat_map(str::lines) {
+        let (warns, fails) = (warning.is_match(line), error.is_match(line));
+        let sort = if leads.is_match(line) || (warns || fails) && harm.is_match(line) {
+            &mut grave
+        } else if fails && !warns && !usual.is_match(line) {
+            &mut others
+        } else {
+            continue;
+        };
+        if sort.len() < MOST {
+            let message = reports::bug::message(line);
+            sort.entry(neutral(&shape(&message))).or_insert(message);
+        }
+    }
+    if grave.is_empty() { others } else { grave }
+}
