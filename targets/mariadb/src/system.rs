@@ -142,16 +142,16 @@ grep -asE '^=== schism starts|\[ERROR\] ' "$1" | awk '
   END { print said }'
 "#;
 
-/// Defines the functions that [`chores`] describes. `$1` is the directory of the node.
+/// Defines the functions that [`chores`] describes. `$1` is the directory of the node. From 11.4 on, the tools demand
+/// TLS unless they are told not to.
 const TOOLS: &str = r#"
 home=$1 innodb_tables=innodb_sys_tables
-here() { mariadb --no-defaults --socket="$home/socket" -Nse "SET SESSION lock_wait_timeout = 10; $1"; }
+here() { mariadb --no-defaults --skip-ssl --socket="$home/socket" -Nse "SET SESSION lock_wait_timeout = 10; $1"; }
 writer() { here "$1"; }
 "#;
 
 /// Adapts the system tables to a new series, after which the old one may not read them.
-const UPGRADE_TABLES: &str =
-    r#"mariadb-upgrade --no-defaults --socket="$home/socket" --force --skip-write-binlog"#;
+const UPGRADE_TABLES: &str = r#"mariadb-upgrade --no-defaults --skip-ssl --socket="$home/socket" --force --skip-write-binlog"#;
 const UPGRADED_AT: &str =
     r#"stat -c %y "$home"/data/*_upgrade_info 2>/dev/null | sort | tail -n 1"#;
 
