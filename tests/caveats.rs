@@ -329,11 +329,50 @@ fn redis_loses_recent_writes_when_a_primary_fails_but_none_to_an_operator() {
     assert!(!explains(OLD, "kill") && !explains(LATER, "kill"));
 }
 
+#[cfg(feature = "redis")]
+#[test]
+fn a_redis_that_comes_back_with_old_data_breaks_every_guarantee_of_sessions_but_only_then() {
+    let all = caveats::<redis::Product>(json!({ "flush": "second" }), 1);
+    for level in ["sequential-keys", "causal"] {
+        let explains = |at: u64, kind| {
+            let calls = vec![
+                write(at, 0, 1),
+                read(at + 1, 0, 1),
+                write(at + 2, 0, 2),
+                read(at + 3, 1, 2),
+                read(at + 11, 1, 1),
+            ];
+            explained::<Registers>(&all, level, calls, &[fault(kind, 1, 50, 55)])
+        };
+        assert!(explains(45, "kill"), "{level}");
+        assert!(!explains(45, "pause") && !explains(10, "kill") && !explains(100, "kill"));
+    }
+    // No other finding stands beside this one: two readers see two writes in opposite orders.
+    let forked = vec![
+        write(100, 0, 1),
+        write(100, 1, 2),
+        read(101, 0, 2),
+        read(101, 1, 1),
+    ];
+    let kill = [fault("kill", 1, 50, 55)];
+    assert!(!explained::<Registers>(
+        &all,
+        "sequential-keys",
+        forked,
+        &kill
+    ));
+}
+
 #[cfg(feature = "kafka")]
 #[test]
 fn kafka_survives_a_power_failure_while_a_replica_stays_in_sync() {
-    let all = caveats::<kafka::Product>(json!({ "transactions": false }), 3);
+    let mut all = caveats::<kafka::Product>(json!({ "transactions": false }), 3);
     let power = |nodes| fault("lose-unsynced", nodes, 50, 55);
+    // In an old release, one replica may be the last in sync.
+    assert!(explains_loss(&all, LATEST, &[power(1)]));
+    assert!(!explains_loss(&all, LATER, &[power(1)]));
+    assert!(!explains_loss(&all, LATEST, &[fault("kill", 1, 50, 55)]));
+    all.retain(|it| it.before.as_deref() != Some("4.1"));
     assert!(explains_loss(&all, OLD, &[power(3)]));
     assert!(explains_loss(
         &all,

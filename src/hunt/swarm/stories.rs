@@ -74,11 +74,13 @@ impl Swarm {
         }
         // The simulated disk and a change of members take time from the elections.
         let has_disk = deck.share("disk in episodes", [("true", 2.0), ("false", 1.0)]) == Some(0);
+        let version = self.release("version").or(now.version);
+        let one_power_loss =
+            setup.one_power_loss && setup.is_ready_for(Kind::LoseUnsynced.word(), version);
         let is_drawn = |kind: &Kind| match kind {
             Kind::LoseUnsynced => {
                 has_disk
-                    && (stress.has(*kind)
-                        || setup.one_power_loss && self.survey.faults.contains(kind))
+                    && (stress.has(*kind) || one_power_loss && self.survey.faults.contains(kind))
             }
             Kind::Disk => has_disk && stress.has(*kind),
             Kind::Membership => stress.has(*kind) && deck.chance(0.3),

@@ -25,6 +25,16 @@ pub(crate) fn of(
         loss("messages reach the disk after they are acknowledged: the most recent ones are lost if all replicas that are in sync lose power at once")
             .when(POWER_FAILURES, Limits::UNTIL_HEALED.on(replicas)),
     ];
+    let last = loss("without eligible leader replicas, the last replica in sync leads again after it has lost power, and the others \
+                     drop the messages that it has lost, as KIP-966 describes")
+        .when(POWER_FAILURES, Limits::UNTIL_HEALED);
+    match settings.has_eligible_leaders {
+        _ if replicas < 2 => {}
+        Some(true) => {}
+        Some(false) => caveats.push(last),
+        // New clusters have the feature from this release on.
+        None => caveats.push(last.before("4.1")),
+    }
     match options.acks {
         Acks::All if options.min_insync_replicas > 1 => {}
         Acks::All => caveats.push(
@@ -83,6 +93,7 @@ mod tests {
     fn at_safe_settings_only_a_power_failure_explains_a_loss() {
         let settings = Settings {
             transaction_version: Some(2),
+            has_eligible_leaders: Some(true),
             ..Settings::default()
         };
         let caveats = of(&Options::default(), &settings, &["*"], 5);

@@ -18,6 +18,8 @@ const TOLD: Duration = Duration::from_secs(3);
 pub(crate) struct Settings {
     /// The version of the protocol for transactions.
     pub(crate) transaction_version: Option<i16>,
+    /// Whether the cluster has the feature "eligible leader replicas".
+    pub(crate) has_eligible_leaders: Option<bool>,
     /// Whether a replica that is not in sync may become the leader.
     pub(crate) elects_unclean: bool,
     /// Whether the servers delete messages so early that a run may notice it.
@@ -52,6 +54,8 @@ impl Settings {
     async fn read(&mut self, connection: &Connection) -> Result<(), KrafkaError> {
         self.transaction_version =
             Some(features::version(connection, "transaction.version").await?);
+        let eligible = features::version(connection, "eligible.leader.replicas.version").await?;
+        self.has_eligible_leaders = Some(eligible > 0);
         let admin = connection.admin();
         let cluster = admin
             .describe_cluster(DescribeClusterOptions::default())

@@ -150,7 +150,8 @@ impl kit::Product for Product {
         let nodes: Vec<Node> = servers.at.iter().map(|at| at.node.clone()).collect();
         let settings = nodes.first().map(|node| Settings::read(&access, node));
         let unread = settings.as_ref().and_then(|it| it.as_ref().err().cloned());
-        let settings = settings.and_then(Result::ok).unwrap_or_default();
+        let mut settings = settings.and_then(Result::ok).unwrap_or_default();
+        let unread = unread.or(settings.ask_patroni(&nodes).err());
         options.isolation = settings.isolation(options.isolation);
         let mut known = settings.caveats(nodes.len() > 1);
         if options.standby_reads {

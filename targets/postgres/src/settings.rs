@@ -7,6 +7,7 @@ use kit::{Caveat, Node, Release};
 use crate::{
     Isolation, caveats,
     connection::{Access, To},
+    patroni::mode,
     software::SEGMENT,
 };
 
@@ -14,6 +15,14 @@ use crate::{
 const ANSWER: Duration = Duration::from_secs(3);
 
 const COMMIT: &str = "synchronous_commit";
+
+const STANDBYS: &str = "synchronous_standby_names";
+
+/// The name of an entry that only a server has which Patroni seems to manage. Its value is `on` in a synchronous mode.
+const PATRONI: &str = "patroni";
+/// Returns a row for such a server: Patroni passes the name of its cluster as an argument.
+const IS_MANAGED: &str =
+    "SELECT setting FROM pg_settings WHERE name = 'cluster_name' AND source = 'command line'";
 
 /// The name under which the isolation level of a Redshift database is kept. Only Redshift has this entry.
 const REDSHIFT: &str = "redshift";
@@ -39,23 +48,27 @@ impl Settings {
                     level.ok().flatten().unwrap_or_default(),
                 );
             }
-            for name in [
-                COMMIT,
-                "synchronous_standby_names",
-                "fsync",
-                "full_page_writes",
-            ] {
+            for name in [COMMIT, STANDBYS, "fsync", "full_page_writes"] {
                 // Other databases that speak PostgreSQL's protocol may not know a setting.
                 if let Ok(Some(value)) = connection.value(&format!("SHOW {name}")).await {
                     all.insert(name.to_owned(), value);
                 }
             }
+            if let Ok(Some(_)) = connection.value(IS_MANAGED).await {
+                all.insert(PATRONI.to_owned(), String::new());
+            }
             Ok(Self(all))
         };
-        // The caller may be on the thread of a runtime, where `block_on` is not allowed.
-        let read = || kit::block_on(kit::within(ANSWER, ask()));
-        let read = std::thread::scope(|scope| scope.spawn(read).join());
-        read.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        aside(|| kit::block_on(kit::within(ANSWER, ask())))
+    }
+
+    /// Asks Patroni for its mode, if it manages these servers and names no standby. It changes the names as standbys come and go.
+    pub(crate) fn ask_patroni(&mut self, nodes: &[Node]) -> Result<(), String> {
+        let is_open = nodes.len() > 1 && self.get(PATRONI).is_some() && self.is(STANDBYS, "");
+        if is_open && aside(|| mode::is_synchronous(nodes, ANSWER))? {
+            self.0.insert(PATRONI.to_owned(), "on".to_owned());
+        }
+        Ok(())
     }
 
     /// Returns the settings that the user chose. PostgreSQL ignores the case of a name, and reads a dash as an underscore.
@@ -98,7 +111,9 @@ impl Settings {
 
     /// Returns whether the settings keep commits from waiting for a standby.
     pub(crate) fn are_asynchronous(&self) -> bool {
-        self.is("synchronous_standby_names", "") || self.is_off(COMMIT) || self.is(COMMIT, "local")
+        self.is(STANDBYS, "") && !self.is(PATRONI, "on")
+            || self.is_off(COMMIT)
+            || self.is(COMMIT, "local")
     }
 
     /// Returns the caveats for settings that keep commits from waiting for a disk.
@@ -130,15 +145,22 @@ impl Settings {
     /// Returns the caveats that follow from the settings. `replicated` says whether the run uses several servers.
     pub(crate) fn caveats(&self, replicated: bool) -> Vec<Caveat> {
         let mut all = self.undurable();
-        if replicated && self.get("synchronous_standby_names").is_some() {
+        if replicated && self.get(STANDBYS).is_some() {
             // Whatever manages these servers may replace the primary after any kind of fault.
             all.push(match self.are_asynchronous() {
                 true => caveats::asynchronous(&["*"]),
+                false if self.get(PATRONI).is_some() => caveats::unacknowledged(&["*"]),
                 false => caveats::unacknowledged(&caveats::restarts()),
             });
         }
         all
     }
+}
+
+/// Does work on another thread. The caller may be on that of a runtime, where `block_on` is not allowed.
+fn aside<T: Send>(work: impl FnOnce() -> T + Send) -> T {
+    let done = std::thread::scope(|scope| scope.spawn(work).join());
+    done.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
 #[cfg(test)]
@@ -181,5 +203,15 @@ mod tests {
         assert_eq!(of("local", "*", true), [caveats::asynchronous(&["*"])]);
         assert_eq!(of("on", "", true), [caveats::asynchronous(&["*"])]);
         assert_eq!(settings(&[]).caveats(true), []);
+    }
+
+    #[test]
+    fn a_synchronous_patroni_that_names_no_standby_yet_may_lose_no_acknowledged_write() {
+        let of = |commit, mode| {
+            settings(&[(COMMIT, commit), (STANDBYS, ""), (PATRONI, mode)]).caveats(true)
+        };
+        assert_eq!(of("on", "on"), [caveats::unacknowledged(&["*"])]);
+        assert_eq!(of("on", ""), [caveats::asynchronous(&["*"])]);
+        assert_eq!(of("local", "on"), [caveats::asynchronous(&["*"])]);
     }
 }

@@ -17,6 +17,15 @@ use crate::{
 /// The time within which a server that other people run must report its settings.
 const ANSWER: Duration = Duration::from_secs(2);
 
+/// The settings that decide whether a server syncs each change before it answers.
+const SYNCING: [&str; 2] = ["appendfsync", "no-appendfsync-on-rewrite"];
+
+/// Returns whether a server with these settings does so.
+fn syncs(all: &BTreeMap<String, String>) -> bool {
+    let [when, pauses] = SYNCING.map(|name| all.get(name).map(String::as_str));
+    when == Some("always") && pauses != Some("yes")
+}
+
 /// The settings of a group of servers. If the servers differ, each field describes the weakest server.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Settings {
@@ -41,11 +50,10 @@ impl Settings {
             all.map(|(name, value)| (name.to_lowercase(), value.to_lowercase())),
         );
         let is = |name: &str, value: &str| all.get(name).is_some_and(|set| set == value);
-        let syncs = is("appendfsync", "always") && !is("no-appendfsync-on-rewrite", "yes");
         let limited = all.get("maxmemory").is_some_and(|limit| limit != "0");
         let policy = all.get("maxmemory-policy");
         Self {
-            flush: match (is("appendonly", "yes"), syncs) {
+            flush: match (is("appendonly", "yes"), syncs(&all)) {
                 (false, _) => Flush::Lazy,
                 (true, false) => Flush::Second,
                 (true, true) => Flush::Commit,
@@ -63,36 +71,34 @@ impl Settings {
         let ask = async |node: &Node| {
             let mut server = access.own(node).await?;
             let info = Info::by(&mut server, &["INFO"]).await?;
-            // Hosted servers often forbid `CONFIG`.
-            let mut ask = cmd("CONFIG");
-            let fsync = ask
-                .arg("GET")
-                .arg("appendfsync")
-                .query_async(&mut server)
-                .await;
-            Ok((
-                info,
-                fsync.map(|mut pair: Vec<String>| pair.pop().unwrap_or_default()),
-            ))
+            let mut told = BTreeMap::new();
+            // Before Redis 7, `CONFIG GET` takes one name.
+            for name in SYNCING {
+                let mut ask = cmd("CONFIG");
+                match ask.arg("GET").arg(name).query_async(&mut server).await {
+                    Ok::<BTreeMap<String, String>, _>(pair) => told.extend(pair),
+                    // Hosted servers often forbid `CONFIG`.
+                    Err(e) => return Ok((info, told, Some(format!("CONFIG GET {name}: {e}")))),
+                }
+            }
+            Ok((info, told, None))
         };
         let answers = kit::ask_all(nodes, ANSWER, ask);
         let (mut settings, mut unread) = (Self::default(), kit::first_failure(&answers));
         for (node, answer) in answers {
-            if let Ok((info, fsync)) = answer {
-                settings.include(&info, fsync.as_deref().ok(), access.guide());
-                unread = unread.or(fsync
-                    .err()
-                    .map(|e| format!("{node}: CONFIG GET appendfsync: {e}")));
+            if let Ok((info, told, refusal)) = answer {
+                settings.include(&info, &told, access.guide());
+                unread = unread.or(refusal.map(|why| format!("{node}: {why}")));
             }
         }
         (settings, unread)
     }
 
     /// Adds what one server has reported.
-    fn include(&mut self, info: &Info, fsync: Option<&str>, guide: Guide) {
+    fn include(&mut self, info: &Info, told: &BTreeMap<String, String>, guide: Guide) {
         if info.has("aof_enabled", 0) {
             self.flush = Flush::Lazy;
-        } else if fsync != Some("always") && self.flush == Flush::Commit {
+        } else if !syncs(told) && self.flush == Flush::Commit {
             self.flush = Flush::Second;
         }
         let replica = info.has("role", "slave");
@@ -179,7 +185,12 @@ mod tests {
 
     fn of(info: &str, fsync: Option<&str>, guide: Guide) -> Settings {
         let mut settings = Settings::default();
-        settings.include(&Info(info.replace(' ', "\r\n")), fsync, guide);
+        let values = fsync.into_iter().flat_map(|it| it.split(' '));
+        let told = SYNCING
+            .into_iter()
+            .zip(values)
+            .map(|(name, value)| (name.into(), value.into()));
+        settings.include(&Info(info.replace(' ', "\r\n")), &told.collect(), guide);
         settings
     }
 
@@ -188,7 +199,10 @@ mod tests {
         let info =
             "aof_enabled:1 role:master connected_slaves:0 maxmemory:0 maxmemory_policy:allkeys-lru";
         assert_eq!(of(info, Some("always"), Guide::Nobody).caveats(), []);
-        assert_eq!(of(info, None, Guide::Nobody).flush, Flush::Second);
+        let flush = |told| of(info, told, Guide::Nobody).flush;
+        assert_eq!(flush(None), Flush::Second);
+        assert_eq!(flush(Some("always no")), Flush::Commit);
+        assert_eq!(flush(Some("always yes")), Flush::Second);
     }
 
     #[test]

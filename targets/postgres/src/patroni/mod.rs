@@ -2,6 +2,7 @@
 //! Patroni, a PostgreSQL server, and a member of an etcd cluster.
 
 mod configuration;
+pub(crate) mod mode;
 mod product;
 mod system;
 
