@@ -13,7 +13,7 @@ use reports::{
 use runner::store::RunDir;
 use subject::exit::Failure;
 
-use super::{record::path_of, tally::Tally};
+use super::{record::path_of, tally::Tally, timers::Unhurried};
 use crate::{
     cause::{Cause, Sighting},
     config::DEFAULT_FILE,
@@ -28,7 +28,7 @@ use crate::{
 
 /// The greatest number of moments in a script that are all taken for causes of its bug.
 const CAUSES: usize = 2;
-/// The number of tries on each real filesystem, and at normal pace.
+/// The number of tries on each real filesystem, and with longer timers.
 const ON_EACH: usize = 2;
 
 /// A bug to examine.
@@ -59,7 +59,7 @@ pub(super) struct Examined {
     moments: Vec<String>,
     /// The tries on real filesystems, if the bug needs a power failure.
     trials: Option<Trials>,
-    /// The tries at normal pace, in words, if the bug was found at another.
+    /// The tries with longer timers, in words, if the bug was found with short ones.
     paces: Option<String>,
     /// The error that ended the tries early.
     pub(super) failure: Option<Failure>,
@@ -75,8 +75,8 @@ pub(super) fn examine(
 ) -> Result<Option<Examined>, Failure> {
     let first = task.symptom.finding.number;
     let whole = Replay::of(&format!("{}/{first}", task.dir.id()), None, terminal)?;
-    // The tries at normal pace are slow, and must not be left without time.
-    let is_paced = whole.config()?.pace().is_some() && !is_brief;
+    // The tries with longer timers are slow, and must not be left without time.
+    let is_paced = Unhurried::of(&whole)?.is_some() && !is_brief;
     let deadline =
         deadline - deadline.saturating_duration_since(Instant::now()) / 2 * u32::from(is_paced);
     let mut search = Search::new(terminal, attempt, task.tries, deadline);
@@ -122,13 +122,10 @@ pub(super) fn examine(
                 .extend(each.map(|it| trial(replay.on(*it), *it, attempt, terminal)));
             trials
         });
-    let pace = replay
-        .config()?
-        .pace()
-        .filter(|_| rate.hits > 0 && failure.is_none());
-    let paces = pace.map(|pace| match is_brief {
-        true => format!(" at pace {pace}; not yet tried at normal pace"),
-        false => at_normal_pace(&replay, pace, attempt, terminal),
+    let unhurried = Unhurried::of(&replay)?.filter(|_| rate.hits > 0 && failure.is_none());
+    let paces = unhurried.map(|it| match is_brief {
+        true => format!(" {}; not yet tried {}", it.before, it.after),
+        false => with_longer_timers(&it, attempt, terminal),
     });
     replay.end_at(shown.until)?;
     let repeat = rate.repeat_line();
@@ -181,24 +178,12 @@ fn trial(
     trial
 }
 
-/// Tries a bug at normal pace, and returns the words that follow its rate at the drawn `pace`.
-fn at_normal_pace(
-    replay: &Replay,
-    pace: u64,
-    attempt: &Attempt<'_>,
-    terminal: &Terminal,
-) -> String {
-    let (mut normal, mut rate) = (replay.clone(), Rate::default());
-    normal.unset(&["target", "pace"]);
-    match count(&normal, &mut rate, attempt, terminal) {
-        Err(why) if rate.tries == 0 => format!(
-            " at pace {pace}; not tried at normal pace ({})",
-            why.message
-        ),
-        _ => format!(
-            " at pace {pace}; {} of {} at normal pace",
-            rate.hits, rate.tries
-        ),
+/// Tries a bug with longer timers, and returns the words that follow its rate with the short ones.
+fn with_longer_timers(run: &Unhurried, attempt: &Attempt<'_>, terminal: &Terminal) -> String {
+    let (Unhurried { before, after, .. }, mut rate) = (run, Rate::default());
+    match count(&run.replay, &mut rate, attempt, terminal) {
+        Err(why) if rate.tries == 0 => format!(" {before}; not tried {after} ({})", why.message),
+        _ => format!(" {before}; {} of {} {after}", rate.hits, rate.tries),
     }
 }
 

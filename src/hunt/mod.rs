@@ -23,6 +23,7 @@ mod share;
 mod stress;
 mod swarm;
 mod tally;
+mod timers;
 
 pub(crate) use self::{
     drive::{Terms, drive},
