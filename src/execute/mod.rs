@@ -29,6 +29,7 @@ mod patience;
 mod planned;
 pub(crate) mod provision;
 mod recover;
+mod refusal;
 pub(crate) mod refuse;
 pub(crate) mod releases;
 #[cfg(feature = "agent")]

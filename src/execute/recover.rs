@@ -14,6 +14,7 @@ use subject::{
 
 use super::{
     heal::{Recovering, heal},
+    refusal,
     stage::{Played, SLACK, Stage, window},
     watch::Watch,
     whereabouts,
@@ -85,9 +86,11 @@ pub(super) async fn recover(
         heal: Some(Window { from, until }),
         final_reads: None,
     };
+    // Only a cluster that has passed its health check and taken a write can still hide a node that refuses.
+    let seems_well = recovered.is_whole() && watch.so_far(|it| it.is_stuck()) == Some(false);
     failure = failure.or(recovered.failure);
     if !stop.is_stopped() && !played.is_silent && !recovered.lost && failure.is_none() {
-        let reading = read(stage, recovering, &mut *clients);
+        let reading = read(stage, (recovering, seems_well), &mut *clients);
         match watch.during(&stage.injector, reading).await {
             Ok(read) => phases.final_reads = Some(read),
             Err(e) => failure = Some(e),
@@ -121,12 +124,15 @@ pub(super) async fn recover(
 /// Makes the final reads, and compares the digests of the nodes.
 async fn read(
     stage: &Stage,
-    by: Recovering,
+    (by, seems_well): (Recovering, bool),
     clients: &mut dyn AnyClients,
 ) -> Result<Window, Failure> {
     stage.watch.ui.phase("final reads", Duration::ZERO);
     let patience = stage.config.run.op_timeout.0 * 4 + SLACK;
     let read = caught_async(clients.look(&stage.stop, patience)).await;
+    if let (Ok(Ok(read)), true) = (&read, seems_well && by.blame) {
+        caught_async(refusal::outwait(&by, clients, window(read).from)).await?;
+    }
     blocking(move || by.watch.compare(by.settle, by.blame, &by.stop)).await;
     Ok(window(&read??))
 }

@@ -33,6 +33,7 @@ use crate::{
     long::{Sieving, Sifted},
     past::{Past, Sequel},
     quiet::{Heard, Quiet, Wish},
+    refusing::Refusing,
     revisions::Revisions,
     settings::Settings,
     sinks::{Calls, Live, Notices},
@@ -127,6 +128,12 @@ pub trait AnyClients: Send {
         _helm: Helm,
     ) -> BoxFuture<'a, Result<PhaseSummary, RunError>> {
         Box::pin(async { Err(RunError::Closed) })
+    }
+
+    /// After the final reads, asks a node again that has stopped answering reads, and waits at most `within`. Returns its name and
+    /// its error if it still refuses. The call is not part of the history.
+    fn refusal(&mut self, _within: Duration) -> BoxFuture<'_, Option<(String, String)>> {
+        Box::pin(async { None })
     }
 
     /// Returns a switch. While it is on, the workload begins no call.
@@ -449,6 +456,12 @@ fn driver<O: Codec>(
         sinks.push(Box::new(Calls::<O>::new(ui, &names)));
     }
     let node_count = nodes.len();
+    let refusing = Refusing::new(
+        clients.clone(),
+        nodes.clone(),
+        quiet.is_read,
+        everywhere.is_some(),
+    );
     let driver = Driver::new(Arc::new(clients), nodes, workers, limits, clock, sinks)?;
     let calls = writing.calls();
     let going_on = match rate {
@@ -471,6 +484,7 @@ fn driver<O: Codec>(
             false => calls,
         }),
         writing,
+        refusing,
         quiet,
         going_on: (going_on, seed.derive("going on")),
         nodes: node_count,
@@ -487,6 +501,7 @@ struct Typed<O: Codec> {
     driver: Driver<O, Clients<O>>,
     calls: Option<Boxed<O>>,
     writing: Writing<O>,
+    refusing: Refusing<O>,
     quiet: Quiet<O>,
     /// The rate of the calls after the faults, and the seed of their pauses.
     going_on: (f64, Seed),
@@ -506,7 +521,10 @@ impl<O: Codec> AnyClients for Typed<O> {
         cap: Duration,
     ) -> BoxFuture<'a, Result<PhaseSummary, RunError>> {
         let calls = self.calls.take().unwrap_or_else(nothing);
-        Box::pin(self.driver.run(calls, stop, cap))
+        Box::pin(
+            self.driver
+                .run(self.refusing.watching(calls, false), stop, cap),
+        )
     }
 
     fn wrote(&self) -> Option<Nanos> {
@@ -549,7 +567,10 @@ impl<O: Codec> AnyClients for Typed<O> {
             Some(everywhere) => everywhere.after(last),
             None => last,
         };
-        Box::pin(self.driver.run(last, stop, FINAL_PHASE))
+        Box::pin(
+            self.driver
+                .run(self.refusing.watching(last, true), stop, FINAL_PHASE),
+        )
     }
 
     fn step<'a>(
@@ -561,6 +582,7 @@ impl<O: Codec> AnyClients for Typed<O> {
         let calls = self
             .quiet
             .calls(wish, self.writing.calls().boxed(), on, within);
+        let calls = self.refusing.watching(calls, false);
         Box::pin(async move {
             self.driver.run(calls, stop, FINAL_PHASE).await?;
             Ok(self.quiet.heard())
@@ -579,7 +601,12 @@ impl<O: Codec> AnyClients for Typed<O> {
             is_read,
             self.quiet.changes,
         );
-        Box::pin(self.driver.run(Box::new(calls), stop, FINAL_PHASE))
+        let calls = self.refusing.watching(Box::new(calls), false);
+        Box::pin(self.driver.run(calls, stop, FINAL_PHASE))
+    }
+
+    fn refusal(&mut self, within: Duration) -> BoxFuture<'_, Option<(String, String)>> {
+        Box::pin(self.refusing.refusal(within))
     }
 
     fn hush(&self) -> Arc<AtomicBool> {

@@ -24,6 +24,7 @@ pub mod passwords;
 pub mod past;
 pub mod quiet;
 pub mod record;
+mod refusing;
 pub mod revisions;
 pub mod settings;
 pub mod sinks;

@@ -236,6 +236,8 @@ pub enum Remark {
     Data(Data),
     /// After this end at a start, schism went on to the next start.
     Retried(ProcessExit),
+    /// The node of the last [`Recovery`] has passed its health check. Its answer is that to a client's read.
+    Refusing,
     /// More about the [`Standstill`] of an episode.
     Stalled(Stalled),
     /// Something that changes no verdict.
@@ -315,6 +317,7 @@ pub struct Health {
     excused: Vec<FaultExcuses>,
     exits: Vec<Ended>,
     recovery: Option<Recovery>,
+    is_refusing: bool,
     restarts: Vec<Restart>,
     writes: Option<Writes>,
     standstill: Option<Standstill>,
@@ -340,6 +343,7 @@ impl Health {
         let mut health = Self::from_iter(record::lines::<Entry>(&path)?);
         for remark in record::lines(&path)? {
             match remark {
+                Remark::Refusing => health.is_refusing = true,
                 Remark::Data(data) => health.data = Some(data),
                 Remark::Retried(exit) => health.retried.push(exit),
                 Remark::Hidden(it) => health.hidden.push(it),

@@ -53,9 +53,13 @@ impl Outcome {
         if self.is_overloaded(&what, unwell.overload.as_deref()) {
             return Vec::new();
         }
+        let source = match excuses.health.is_refusing {
+            true => "It passed its health check, but every read failed",
+            false => "The health check said",
+        };
         let explanation = format!(
             "{waited} s after all faults had ended, {system} on {node} still did not serve, although it may take only {} s to \
-             recover. The health check said: “{}”. {}",
+             recover. {source}: “{}”. {}",
             excuses.terms.recovers_within.as_secs_f64(),
             unwell.answer,
             unwell.said.sentence()
