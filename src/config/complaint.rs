@@ -123,6 +123,11 @@ pub(super) fn said(message: &str) -> String {
             there.join(", ")
         );
     }
+    for (theirs, most) in [("expected u8", u8::MAX.into()), ("expected u16", u16::MAX)] {
+        if let Some(before) = message.strip_suffix(theirs) {
+            return format!("{before}expected a whole number up to {most}");
+        }
+    }
     match message.contains("recursion limit exceeded") {
         true => "the file is nested too deeply".to_owned(),
         false => message.to_owned(),

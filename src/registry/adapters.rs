@@ -67,21 +67,24 @@ pub(super) fn attached(
     certificate: Option<ClientCertificate>,
 ) -> Result<Service, Failure> {
     let client = file.client().expect("the file names a client");
-    let refused = |why: String| Failure::usage(format!("{}: client: {why}", file.name));
+    let refused = |key, why: String| Failure::usage(file.mistake_in_client(key, &why));
     let original =
-        super::find(&client.name).ok_or_else(|| refused(super::unknown(&client.name)))?;
+        super::find(&client.name).ok_or_else(|| refused("name", super::unknown(&client.name)))?;
     let mut options = original.default_options();
     for (key, value) in &client.options {
         let name = key.as_str().unwrap_or_default();
         if options.insert(key.clone(), value.clone()).is_none() {
-            return Err(refused(format!(
-                "{0} has no option `{name}`; `schism targets {0}` lists them",
-                client.name
-            )));
+            return Err(refused(
+                name,
+                format!(
+                    "{0} has no option `{name}`; `schism targets {0}` lists them",
+                    client.name
+                ),
+            ));
         }
         original
             .check_option(name, value)
-            .map_err(|why| refused(format!("{name}: {why}")))?;
+            .map_err(|why| refused(name, why))?;
     }
     let login = &mut servers.login;
     client

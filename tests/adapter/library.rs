@@ -70,6 +70,30 @@ fn a_dry_run_refuses_what_is_wrong_with_a_client_or_a_library() {
         .says("would hunt in kv");
 }
 
+#[test]
+fn a_mistake_in_a_client_or_its_outcomes_has_its_line() {
+    let shell = Shell::new();
+    for (keys, line) in [
+        ("client: oracle", 3),
+        ("client:\n  user: app\n  name: oracle", 5),
+        ("client:\n  name: etcd\n  inherit: [chores]", 5),
+        ("client:\n  name: etcd\n  stale: true", 5),
+        ("client:\n  name: etcd\n  serializable: 7", 5),
+        ("client:\n  name: etcd\n  password: 90817263", 5),
+        ("client: etcd\noutcomes:\n  fail:\n  - a\n  - (", 7),
+        ("client: etcd\noutcomes:\n  fail: a\n  ok: b", 6),
+    ] {
+        shell.write(
+            "mine.yaml",
+            &format!("adapter: mine\nlaunch: {{ command: db }}\n{keys}\n"),
+        );
+        let ended = run(&shell, "run mine.yaml --dry-run --lab 1")
+            .code(2)
+            .says(&format!("mine.yaml:{line}:"));
+        assert!(!format!("{ended:?}").contains("90817263"));
+    }
+}
+
 /// etcd under another name, with this client and these further flags.
 fn borrowing(client: &str, flags: &str) -> String {
     format!(

@@ -9,6 +9,8 @@ mod library;
 mod lies;
 mod losses;
 mod runs;
+#[cfg(feature = "redis")]
+mod stranger;
 use crate::support;
 mod workloads;
 

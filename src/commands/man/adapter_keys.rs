@@ -11,7 +11,7 @@ pub(super) struct Group {
     pub(super) keys: &'static [(&'static str, &'static str)],
 }
 
-pub(super) const GROUPS: [Group; 15] = [
+pub(super) const GROUPS: [Group; 16] = [
     Group {
         title: "The top level",
         about: "A file needs `adapter`, and either `ops` or `stdio`. Paths are relative to the file.",
@@ -35,7 +35,7 @@ pub(super) const GROUPS: [Group; 15] = [
             ),
             (
                 "outcomes",
-                "Which answers to these requests mean `ok`, `fail` and `info`.",
+                "Which answers to these requests mean `ok`, `fail` and `info`; or what the errors of a `client` mean.",
             ),
             (
                 "timeout",
@@ -164,6 +164,20 @@ pub(super) const GROUPS: [Group; 15] = [
             (
                 "info",
                 "The call may have happened. Default: `timeout`, `reset`, 429, `5xx`.",
+            ),
+        ],
+    },
+    Group {
+        title: "outcomes beside client",
+        about: "Each key takes a regular expression for the server's error, its code as a number, or a list of them. \
+                If several match, `info` wins over `redirect`, and `redirect` over `fail`.",
+        place: "{ client: etcd, outcomes: { KEY } }",
+        keys: &[
+            ("fail", "The call did not happen, and never will."),
+            ("info", "The call may have happened."),
+            (
+                "redirect",
+                "The call did not happen. It goes to the node that the error names, or its group `(?<to>…)`; or else to the next node.",
             ),
         ],
     },

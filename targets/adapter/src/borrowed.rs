@@ -1,5 +1,9 @@
 //! The key `client` of an adapter's file: the server speaks a protocol for which schism has a client.
 
+mod client;
+mod place;
+mod rules;
+
 use std::{fmt, sync::Arc};
 
 use control::System;
@@ -8,6 +12,7 @@ use serde::Deserialize;
 use serde_yaml::{Mapping, Value};
 use workloads::Workload as _;
 
+pub(crate) use self::{place::mistake, rules::Rules};
 use crate::AdapterFile;
 
 /// The targets whose clients an adapter can use, each with its usual port.
@@ -51,16 +56,21 @@ impl TryFrom<Value> for Borrowed {
     type Error = String;
 
     fn try_from(said: Value) -> Result<Self, String> {
+        Self::of(said).map_err(|(key, why)| format!("client: {key}: {why}"))
+    }
+}
+
+impl Borrowed {
+    /// Reads the value of `client`. An error has the key that is wrong, and the reason.
+    pub(crate) fn of(said: Value) -> Result<Self, (&'static str, String)> {
         let mut options = match said {
             Value::Mapping(all) => all,
             name => Mapping::from_iter([("name".into(), name)]),
         };
-        let mut text = |key: &str| match options.remove(key) {
+        let mut text = |key: &'static str| match options.remove(key) {
             None => Ok(None),
             Some(Value::String(text)) => Ok(Some(text)),
-            Some(_) => Err(format!(
-                "client: {key}: expected a text; write it in quotes"
-            )),
+            Some(_) => Err((key, "expected a text; write it in quotes".to_owned())),
         };
         let (name, user, password) = (
             text("name")?.unwrap_or_default(),
@@ -69,9 +79,10 @@ impl TryFrom<Value> for Borrowed {
         );
         let known = CLIENTS.into_iter().find(|it| it.0 == name);
         let (_, port) = known.ok_or_else(|| {
-            format!(
-                "client: there is no client {name:?}; name one of {}",
-                CLIENTS.map(|it| it.0).join(", ")
+            let all = CLIENTS.map(|it| it.0).join(", ");
+            (
+                "name",
+                format!("there is no client {name:?}; name one of {all}"),
             )
         })?;
         let inherit = options
@@ -79,7 +90,7 @@ impl TryFrom<Value> for Borrowed {
             .map(serde_yaml::from_value)
             .transpose();
         let inherit = inherit
-            .map_err(|e| format!("client: inherit: {e}"))?
+            .map_err(|e| ("inherit", e.to_string()))?
             .unwrap_or_default();
         Ok(Self {
             name,
@@ -112,8 +123,8 @@ impl AdapterFile {
         self.client.as_ref()
     }
 
-    /// Makes the service of that client one of this adapter, on the servers of `system`. It keeps the clients and the promises that
-    /// the file does not replace, and otherwise only what the file inherits.
+    /// Makes the service of that client one of this adapter, on the servers of `system`. It keeps the promises that the file does
+    /// not replace, and otherwise only what the file inherits. Its clients follow the file's `outcomes`.
     pub fn adopt(&self, original: Service, system: crate::Attached) -> Service {
         let inherits = |what| self.client().is_some_and(|it| it.inherit.contains(&what));
         let mut failings = original.failings();
@@ -124,20 +135,25 @@ impl AdapterFile {
         failings.recovers_within = Some(self.health.recovers_within)
             .filter(|it| !it.is_zero())
             .unwrap_or(usual);
+        let rules = self.client().and_then(|it| self.rules.for_client(&it.name));
+        let stranger = rules.map(|rules| client::Stranger::new(rules, &system));
         let system = system.through(Original(Arc::clone(original.system())));
         let mut service = original.failing(failings).on(Arc::new(system));
         if !inherits(Heritage::Caveats) {
             service = service.unexplained();
         }
-        macro_rules! promise {
+        macro_rules! adopt {
             ($($workload:ident),*) => {$(
+                if let Some(stranger) = &stranger {
+                    service = stranger.serving::<workloads::$workload>(service);
+                }
                 let name = workloads::$workload::NAME;
                 if let Some(promise) = self.promises.get(name).filter(|_| service.workloads().contains(&name)) {
                     service = service.promising::<workloads::$workload>(promise);
                 }
             )*};
         }
-        workloads::every_workload!(promise);
+        workloads::every_workload!(adopt);
         service
     }
 }

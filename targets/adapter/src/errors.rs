@@ -19,6 +19,10 @@ pub(crate) const CAS_MISMATCH: ErrorClass = ErrorClass::new(
     "cas-mismatch",
     "a compare-and-set found a different value, so it changed nothing",
 );
+pub(crate) const REDIRECTED: ErrorClass = ErrorClass::new(
+    "redirected",
+    "a client that may hold locks or positions was sent to another node; the outcome counts as unknown, so that a new client takes over there",
+);
 pub(crate) const STRANGE: ErrorClass = ErrorClass::new(
     "strange-answer",
     "the answer says that the call succeeded, but its value cannot be read, so a change may have taken effect",
@@ -47,6 +51,7 @@ pub const ERROR_CLASSES: &[ErrorClass] = &[
     CLIENT_TIMEOUT,
     REFUSED,
     CAS_MISMATCH,
+    REDIRECTED,
     STRANGE,
     UNSUPPORTED,
     ENDED,

@@ -29,6 +29,7 @@ use serde_yaml::Mapping;
 
 use crate::{
     Address, Borrowed, Declared, Launch, Ops, Outcomes,
+    borrowed::{self, Rules},
     health::{Checked, DigestCommand, Health, Pattern},
     jinja::{self, Script},
     library,
@@ -57,6 +58,8 @@ pub struct AdapterFile {
     /// The directory that contains the adapter file. The programs that the file names run in this directory.
     pub dir: PathBuf,
     pub(crate) client: Option<Borrowed>,
+    /// The `outcomes` of that client.
+    pub(crate) rules: Rules,
     /// Whether clients reach the program of a library through its node.
     pub(crate) is_on_node: bool,
     pub(crate) health: Health,
@@ -72,6 +75,7 @@ pub struct AdapterFile {
 /// The parts of a file that do not depend on the options, or that are not yet filled in.
 #[derive(Debug)]
 struct Written {
+    path: PathBuf,
     timers: Option<Timers>,
     options: Options,
     calls: Calls,
@@ -123,13 +127,14 @@ pub enum BadAdapter {
 }
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map with keys such as `adapter`")]
 struct Section {
     adapter: Name,
     port: Option<u16>,
     workload: Option<String>,
     ops: Option<Ops>,
-    outcomes: Option<OutcomesSection>,
+    /// See [`Meanings`].
+    outcomes: Option<de::IgnoredAny>,
     timeout: Option<Seconds>,
     stdio: Option<Words>,
     #[serde(default)]
@@ -173,6 +178,36 @@ struct Calls {
     ops: serde_yaml::Value,
     #[serde(default)]
     stdio: serde_yaml::Value,
+}
+
+/// The key `outcomes`, whose form depends on whether the file has a `client`.
+#[derive(Default)]
+struct Meanings {
+    of_ops: OutcomesSection,
+    of_client: Rules,
+}
+
+impl Meanings {
+    fn read(text: &str, calls: &Calls) -> Result<Self, serde_yaml::Error> {
+        #[derive(Deserialize)]
+        struct Only<T> {
+            outcomes: Option<T>,
+        }
+        let mut read = Self::default();
+        match calls.client.is_null() {
+            true => {
+                read.of_ops = files::from_yaml::<Only<_>>(text)?
+                    .outcomes
+                    .unwrap_or_default()
+            }
+            false => {
+                read.of_client = files::from_yaml::<Only<_>>(text)?
+                    .outcomes
+                    .unwrap_or_default()
+            }
+        }
+        Ok(read)
+    }
 }
 
 impl Section {
@@ -235,10 +270,19 @@ impl AdapterFile {
     /// Reads the file of an adapter. Its options have their defaults.
     pub fn read(path: &Path) -> Result<Self, BadAdapter> {
         let text = files::read_yaml(path).map_err(|e| BadAdapter::Read(path.to_owned(), e))?;
-        let read = files::from_yaml::<Section>(&text)
-            .and_then(|section| Ok((section, files::from_yaml::<Calls>(&text)?)));
-        let (section, calls) = match read {
-            Ok(both) => both,
+        let calls = files::from_yaml::<Calls>(&text);
+        let client = calls.as_ref().ok().map(|it| it.client.clone());
+        if let Some(Err((key, why))) = client.filter(|it| !it.is_null()).map(Borrowed::of) {
+            let (path, error) = (path.to_owned(), borrowed::mistake(&text, key, &why));
+            return Err(BadAdapter::Yaml { path, text, error });
+        }
+        let section = files::from_yaml::<Section>(&text);
+        let read = match calls {
+            Ok(calls) => Meanings::read(&text, &calls).and_then(|it| Ok((section?, calls, it))),
+            Err(error) => Err(section.err().unwrap_or(error)),
+        };
+        let (section, calls, meanings) = match read {
+            Ok(all) => all,
             Err(error) => {
                 let path = path.to_owned();
                 return Err(BadAdapter::Yaml { path, text, error });
@@ -251,7 +295,22 @@ impl AdapterFile {
         let dir = dir
             .canonicalize()
             .map_err(|e| BadAdapter::Read(path.to_owned(), e))?;
-        Self::of(section, calls, dir).map_err(|why| BadAdapter::Nonsense(path.to_owned(), why))
+        Self::of((section, calls, meanings), path, dir)
+            .map_err(|why| BadAdapter::Nonsense(path.to_owned(), why))
+    }
+
+    /// Returns the error for a key of `client` that its target refuses, with its place in the file.
+    pub fn mistake_in_client(&self, key: &str, why: &str) -> String {
+        let path = &self.written.path;
+        let error = borrowed::mistake(&files::read_yaml(path).unwrap_or_default(), key, why);
+        let place = error
+            .location()
+            .map(|it| format!(":{}:{}", it.line(), it.column()));
+        format!(
+            "{}{}: client.{key}: {why}",
+            path.display(),
+            place.unwrap_or_default()
+        )
     }
 
     /// Returns whether a file is meant to describe an adapter: it has the key `adapter` at its top level.
@@ -268,7 +327,11 @@ impl AdapterFile {
         })
     }
 
-    fn of(mut said: Section, calls: Calls, dir: PathBuf) -> Result<Self, String> {
+    fn of(
+        (mut said, calls, meanings): (Section, Calls, Meanings),
+        path: &Path,
+        dir: PathBuf,
+    ) -> Result<Self, String> {
         let is_library = said.house(&calls, &dir)?;
         said.port = said.port.or(said.client.as_ref().map(|it| it.port));
         said.check()?;
@@ -276,20 +339,15 @@ impl AdapterFile {
             return Err("`port` is missing: add the port on which nodes serve clients".to_owned());
         }
         let means = match (said.ops, said.stdio) {
-            (None, None)
-                if said.client.is_some() && said.outcomes.is_none() && said.timeout.is_none() =>
-            {
+            (None, None) if said.client.is_some() && said.timeout.is_none() => {
                 Means::Stdio(Words(Vec::new()))
             }
             _ if said.client.is_some() => {
-                return Err(
-                    "`client` takes the place of `ops`, `stdio`, `outcomes` and `timeout`"
-                        .to_owned(),
-                );
+                return Err("`client` takes the place of `ops`, `stdio` and `timeout`".to_owned());
             }
             (Some(ops), None) => Means::Http {
                 ops: Arc::new(ops),
-                outcomes: Arc::new(Outcomes::of(said.outcomes.unwrap_or_default())?),
+                outcomes: Arc::new(Outcomes::of(meanings.of_ops)?),
                 timeout: said.timeout.map(|t| t.0),
             },
             (None, Some(words)) if said.outcomes.is_some() || said.timeout.is_some() => {
@@ -324,6 +382,7 @@ impl AdapterFile {
             );
         }
         let written = Written {
+            path: path.to_owned(),
             timers: release::timers(said.timers).map_err(|why| format!("timers: {why}"))?,
             workload: said.workload.map(named).transpose()?,
             options: said.options,
@@ -346,6 +405,7 @@ impl AdapterFile {
             launch,
             primary: said.primary,
             client: said.client,
+            rules: meanings.of_client,
             is_on_node: false,
             dir,
             health: Health {

@@ -23,7 +23,7 @@ impl Bank for RedisClient {
         all.atomic();
         for account in 0..accounts {
             // HSETNX does not change the balance of an account that exists already.
-            all.hset_nx(&name, account, balance).ignore();
+            all.hset_nx(&name, account, balance);
         }
         self.together(&name, &all).await
     }

@@ -8,7 +8,7 @@ use redis::{Cmd, FromRedisValue, Pipeline, cmd};
 use crate::{
     Options,
     connection::Access,
-    errors::{TOO_FEW_REPLICAS, of_change, of_read},
+    errors::{PARTLY_DONE, TOO_FEW_REPLICAS, of_change, of_read},
     lines::{Lines, Question},
     log::Position,
 };
@@ -125,6 +125,7 @@ impl RedisClient {
         let had = self.lines.ask::<u8>(key, Question::One(&wait)).await;
         let unknown = |error| CallError {
             certainty: Certainty::MayHaveHappened,
+            class: PARTLY_DONE.name,
             ..of_change(key, error)
         };
         match had.map_err(unknown)? {

@@ -5,9 +5,9 @@ use std::fmt::Display;
 use kit::{
     CORRUPT_VALUE, CallError,
     Certainty::{DidNotHappen, MayHaveHappened},
-    ConnectError, ErrorClass, ErrorRow, ErrorTable, NO_CONNECTION, UNLISTED,
+    ConnectError, ErrorClass, ErrorRow, ErrorTable, NO_CONNECTION,
 };
-use redis::{RedisError, ServerError};
+use redis::RedisError;
 
 use crate::{lines::Failure, stored::Stored};
 
@@ -39,6 +39,10 @@ pub(crate) const NOT_CONNECTED: ErrorClass = ErrorClass::new(
     "not-connected",
     "a client of a log had no connection, so the call did not take effect; the client keeps its position and connects again",
 );
+pub(crate) const PARTLY_DONE: ErrorClass = ErrorClass::new(
+    "partly-done",
+    "one command of the call failed, but others may have run, so a change may have taken effect",
+);
 pub(crate) const STRANGE_ANSWER: ErrorClass = ErrorClass::new(
     "strange-answer",
     "the answer does not have the expected form, so a change may have taken effect",
@@ -57,6 +61,7 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     NO_MAJORITY,
     NO_RESOURCE,
     NOT_CONNECTED,
+    PARTLY_DONE,
     STRANGE_ANSWER,
     TOO_FEW_REPLICAS,
     ErrorClass::new(
@@ -122,6 +127,17 @@ const ROWS: &[Row] = &[
 
 const TABLE: ErrorTable<&str> = ErrorTable::new(ROWS, CLASSES);
 
+/// The messages after `ERR` that prove a refusal. The word alone proves nothing: a proxy also says it after a timeout (twemproxy,
+/// notes/recommendation.md), and a replicated store when it loses the lead.
+const REFUSALS: &[&str] = &[
+    "unknown command",
+    "wrong number of arguments",
+    "syntax error",
+    "max number of clients",
+    "increment or decrement would overflow",
+    "the account does not exist",
+];
+
 /// What an error message of the server says. The protocol has no codes beyond the first word of the message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
@@ -131,6 +147,8 @@ enum Kind {
     WrongType,
     /// A command failed in the middle of a script.
     InScript,
+    /// An `ERR` that is none of the known refusals.
+    CatchAll,
     /// Any other error. The table says what its first word means.
     Other,
 }
@@ -145,6 +163,7 @@ impl Kind {
                 Self::WrongType
             }
             "ERR" if rest.contains("user_script") => Self::InScript,
+            "ERR" if !REFUSALS.iter().any(|it| rest.starts_with(it)) => Self::CatchAll,
             _ => Self::Other,
         }
     }
@@ -156,7 +175,7 @@ impl Kind {
             Self::WrongType => Some(CallError::corrupt(format!(
                 "the server refuses what {key} holds: {word} {rest}"
             ))),
-            Self::InScript | Self::Other => None,
+            Self::InScript | Self::CatchAll | Self::Other => None,
         }
     }
 }
@@ -177,7 +196,8 @@ pub(crate) fn of_change(key: &str, failure: Failure) -> CallError {
     let error = match failure {
         Failure::Unsent(why) => return CallError::unsent(NO_CONNECTION, why),
         Failure::Asked(error) => error,
-        Failure::Partly(error) => return of_transaction(key, error),
+        Failure::Aborted(cause) => return CallError::unsent("refused", message(&cause)),
+        Failure::Partly(errors) => return of_transaction(key, &errors),
     };
     let Some(code) = error.code() else {
         return unknown(CONNECTION_LOST.name, &error);
@@ -187,12 +207,20 @@ pub(crate) fn of_change(key: &str, failure: Failure) -> CallError {
     if let Some(corrupt) = kind.corruption(key, code, detail) {
         return corrupt;
     }
-    let (certainty, class) = TABLE.classify_by(|word| *word == code && kind != Kind::InScript);
+    if kind == Kind::InScript {
+        return unknown(PARTLY_DONE.name, &message(&error));
+    }
+    let (certainty, class) = TABLE.classify_by(|word| *word == code && kind == Kind::Other);
     CallError {
         certainty,
         class,
-        text: error.to_string(),
+        text: message(&error),
     }
+}
+
+/// Returns an error as the server has sent it. The driver would replace its first word, which an adapter's `outcomes` look for.
+fn message(error: &RedisError) -> String {
+    Vec::from_iter(error.code().into_iter().chain(error.detail())).join(" ")
 }
 
 /// Converts the error of a read-only call.
@@ -210,16 +238,16 @@ pub(crate) fn of_read(key: &str, failure: Failure) -> CallError {
 }
 
 /// Converts the error of a transaction that the server did not refuse as a whole.
-fn of_transaction(key: &str, error: RedisError) -> CallError {
-    let Some(each) = error.clone().into_server_errors() else {
-        return unknown(CONNECTION_LOST.name, &error);
-    };
-    let corrupt = |(_, one): &(usize, ServerError)| {
-        let (word, rest) = (one.code(), one.details().unwrap_or_default());
+fn of_transaction(key: &str, errors: &[RedisError]) -> CallError {
+    let corrupt = |one: &RedisError| {
+        let (word, rest) = (one.code()?, one.detail().unwrap_or_default());
         Kind::of(word, rest).corruption(key, word, rest)
     };
-    let corrupt = each.iter().find_map(corrupt);
-    corrupt.unwrap_or_else(|| unknown(UNLISTED, &error))
+    match (errors.iter().find_map(corrupt), errors.first()) {
+        (Some(corrupt), _) => corrupt,
+        (None, Some(first)) => unknown(PARTLY_DONE.name, &message(first)),
+        (None, None) => strange("the answer to EXEC is not a result for each command"),
+    }
 }
 
 /// Creates the error for an answer that does not have the expected form. The command may have run.
@@ -288,7 +316,7 @@ mod tests {
             for error in [
                 of_read("k", Failure::Asked(answer(line))),
                 of_change("k", Failure::Asked(answer(line))),
-                of_change("k", Failure::Partly(answer(line))),
+                of_change("k", Failure::Partly(vec![answer(line)])),
             ] {
                 assert_eq!(error.class, CORRUPT_VALUE, "{line}");
             }
@@ -301,7 +329,7 @@ mod tests {
         let overflow = "ERR increment or decrement would overflow";
         assert_eq!(certainty(Failure::Asked(answer(overflow))), DidNotHappen);
         assert_eq!(
-            certainty(Failure::Partly(answer(overflow))),
+            certainty(Failure::Partly(vec![answer(overflow)])),
             MayHaveHappened
         );
         let in_script = format!("{overflow} script: bdc1, on @user_script:1.");
@@ -337,5 +365,47 @@ mod tests {
         ));
         assert!(!permanent("ERR authentication backend quota exceeded"));
         assert!(!permanent("LOADING Redis is loading the dataset in memory"));
+    }
+
+    #[test]
+    fn the_word_err_alone_proves_no_refusal() {
+        for (line, certainty) in [
+            ("ERR Connection timed out", MayHaveHappened),
+            ("ERR", MayHaveHappened),
+            ("TIMEOUT not committed yet", MayHaveHappened),
+            ("ERR unknown command 'SADD'", DidNotHappen),
+            ("MOVED 10.0.0.1:6379", DidNotHappen),
+        ] {
+            let error = of_change("k", Failure::Asked(answer(line)));
+            assert_eq!((error.certainty, &*error.text), (certainty, line));
+        }
+    }
+
+    #[test]
+    fn a_transaction_has_failed_only_if_none_of_its_commands_can_have_run() {
+        for (answers, certainty, text) in [
+            ("+OK|+QUEUED|-MOVED a:1", DidNotHappen, "MOVED a:1"),
+            ("+OK|-NOTLEADER a|-EXECABORT x", DidNotHappen, "NOTLEADER a"),
+            (
+                "-LOADING x|-LOADING x|-ERR no MULTI",
+                DidNotHappen,
+                "LOADING x",
+            ),
+            ("+OK|+QUEUED|-ERR timeout", MayHaveHappened, "ERR timeout"),
+            ("-LOADING x|:1|-ERR no MULTI", MayHaveHappened, "LOADING x"),
+            (
+                "-LOADING x|-TIMEOUT|-LOADING x",
+                MayHaveHappened,
+                "LOADING x",
+            ),
+            ("-ERR nested|+QUEUED|*1|:1", MayHaveHappened, "ERR nested"),
+            ("+OK|+QUEUED|*1|-OOM x", MayHaveHappened, "OOM x"),
+        ] {
+            let sent = format!("*3|{answers}|").replace('|', "\r\n");
+            let all = redis::parse_redis_value(sent.as_bytes()).expect("valid");
+            let all = all.into_sequence().expect("a list");
+            let error = of_change("k", crate::lines::executed(all).expect_err(answers));
+            assert_eq!((error.certainty, &*error.text), (certainty, text));
+        }
     }
 }

@@ -4,7 +4,10 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use kit::Node;
-use redis::{Cmd, FromRedisValue, Pipeline, RedisError, aio::MultiplexedConnection};
+use redis::{
+    Cmd, FromRedisValue, Pipeline, RedisError, Value,
+    aio::{ConnectionLike as _, MultiplexedConnection},
+};
 
 use crate::{
     connection::Access,
@@ -19,7 +22,7 @@ const TRIES: u8 = 3;
 pub(crate) enum Question<'a> {
     /// One command.
     One(&'a Cmd),
-    /// A pipeline of several commands. The pipeline may be a transaction.
+    /// A transaction: an atomic pipeline. Its answer has a result for each command.
     Several(&'a Pipeline),
 }
 
@@ -29,8 +32,10 @@ pub(crate) enum Failure {
     Unsent(String),
     /// The server answered with an error, or the connection was lost.
     Asked(RedisError),
+    /// The server discarded a transaction because of this error.
+    Aborted(RedisError),
     /// A transaction failed, and the server did not refuse it as a whole. Some of its commands may have run.
-    Partly(RedisError),
+    Partly(Vec<RedisError>),
 }
 
 /// The connections of a client, and its knowledge of which server has which keys.
@@ -71,15 +76,16 @@ impl Lines {
             tries += 1;
             let place = self.place(key).await.map_err(Failure::Unsent)?;
             let mut connection = self.to(&place).await.map_err(Failure::Unsent)?;
-            let answer = match question {
-                Question::One(command) => command.query_async(&mut connection).await,
-                Question::Several(commands) => commands.query_async(&mut connection).await,
-            };
-            let error = match answer {
+            let failure = match send(&mut connection, question).await {
                 Ok(answer) => return Ok(answer),
-                Err(error) => error,
+                Err(failure) => failure,
             };
-            match error.code() {
+            let code = match &failure {
+                Failure::Asked(error) => error.code(),
+                Failure::Aborted(_) => Some("EXECABORT"),
+                Failure::Unsent(_) | Failure::Partly(_) => None,
+            };
+            match code {
                 // Nothing was done, because another server has the key. For a transaction, the code is `EXECABORT`.
                 Some("MOVED" | "EXECABORT") if self.shares.len() > 1 => {
                     self.shares.clear();
@@ -95,10 +101,7 @@ impl Lines {
                     self.shares.clear();
                 }
             }
-            return Err(match question {
-                Question::Several(_) if error.code() != Some("EXECABORT") => Failure::Partly(error),
-                _ => Failure::Asked(error),
-            });
+            return Err(failure);
         }
     }
 
@@ -121,5 +124,51 @@ impl Lines {
         let opened = opened.inspect_err(|_| self.shares.clear())?;
         self.open.insert(place.clone(), opened.clone());
         Ok(opened)
+    }
+}
+
+async fn send<T: FromRedisValue>(
+    connection: &mut MultiplexedConnection,
+    question: Question<'_>,
+) -> Result<T, Failure> {
+    match question {
+        Question::One(command) => command
+            .query_async(connection)
+            .await
+            .map_err(Failure::Asked),
+        Question::Several(commands) => {
+            // The driver would take any error before `EXEC` for an abort, and hide an error of `EXEC` itself.
+            let answers = connection.req_packed_commands(commands, 0, commands.len() + 2);
+            let results = executed(answers.await.map_err(Failure::Asked)?)?;
+            redis::from_redis_value(results).map_err(|e| Failure::Asked(e.into()))
+        }
+    }
+}
+
+/// Returns the results of a transaction, given the answers to `MULTI`, to each command and to `EXEC`.
+pub(crate) fn executed(mut answers: Vec<Value>) -> Result<Value, Failure> {
+    let error = |answer: &Value| match answer {
+        Value::ServerError(error) => Some(RedisError::from(error.clone())),
+        _ => None,
+    };
+    let exec = answers.pop().unwrap_or(Value::Nil);
+    let mut errors = Vec::from_iter(answers.iter().filter_map(error));
+    match (answers.first().and_then(error), error(&exec)) {
+        (None, Some(last)) if last.code() == Some("EXECABORT") => {
+            Err(Failure::Aborted(errors.into_iter().next().unwrap_or(last)))
+        }
+        (None, Some(last)) => Err(Failure::Asked(last)),
+        // Without `MULTI`, each command has run or failed by itself.
+        (Some(first), Some(_)) if answers.iter().all(|it| *it == answers[0]) => {
+            Err(Failure::Asked(first))
+        }
+        _ => {
+            let results = exec.as_sequence().unwrap_or_default();
+            errors.extend(results.iter().filter_map(error));
+            match errors.is_empty() && results.len() + 1 == answers.len() {
+                true => Ok(exec),
+                false => Err(Failure::Partly(errors)),
+            }
+        }
     }
 }

@@ -19,16 +19,19 @@ impl Transactions for RedisClient {
         for step in steps {
             let name = self.name(kind, &step.key);
             match step.op {
-                TxnOp::Append(value) => all.rpush(name, value).ignore(),
-                TxnOp::Write(value) => all.set(name, value).ignore(),
+                TxnOp::Append(value) => all.rpush(name, value),
+                TxnOp::Write(value) => all.set(name, value),
                 TxnOp::Read if has_lists => all.lrange(name, 0, -1),
                 TxnOp::Read => all.get(name),
             };
         }
         let answers: Vec<Value> = self.together(kind, &all).await?;
-        let reads = steps.iter().filter(|step| step.op == TxnOp::Read);
+        let reads = steps
+            .iter()
+            .zip(answers)
+            .filter(|(step, _)| step.op == TxnOp::Read);
         let read = |(step, answer): (&TxnStep, Value)| seen(&self.name(kind, &step.key), answer);
-        let lists: Vec<Vec<i64>> = reads.zip(answers).map(read).collect::<Result<_, _>>()?;
+        let lists: Vec<Vec<i64>> = reads.map(read).collect::<Result<_, _>>()?;
         Ok(TxnReturn::new(lists.iter().map(|list| match &list[..] {
             [] => Seen::Nothing,
             [value] if !has_lists => Seen::Value(*value),
