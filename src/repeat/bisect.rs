@@ -4,8 +4,8 @@ use subject::exit::Failure;
 
 use crate::publish::rate::{HITS, PATIENCE, RISK, Rate};
 
-/// The accepted chance that the release at an edge has the bug after all.
-const AT_THE_EDGE: f64 = 0.01;
+/// The accepted chance that the release at an edge has the bug after all. A search has several occasions to go wrong.
+const AT_THE_EDGE: f64 = 0.002;
 
 /// A release, and its tries so far.
 #[derive(Debug, Clone, Default)]

@@ -11,7 +11,7 @@
 
 mod experiments;
 #[cfg(test)]
-mod tests;
+mod nightly;
 
 use std::{
     collections::HashMap,

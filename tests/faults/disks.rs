@@ -68,6 +68,28 @@ mod nightly {
     use super::*;
 
     #[test]
+    #[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
+    fn a_loss_at_a_power_failure_is_known_only_if_the_accepted_kill_suffices() {
+        let _alone = root::alone(&NEEDS[..1]);
+        let baseline = "
+version: 1
+findings: [{ fingerprint: aaaaaaaaaaaa, case: flawed, title: lost, since: 2026-01-01 }]
+causes: { aaaaaaaaaaaa: { needs: [{ fault: kill }], shows: lost, tested: true } }
+";
+        for (at_start, standing) in [("rm -f {data}/journal", "known"), ("true", "new")] {
+            let shell = Shell::new();
+            write_adapter(&shell, "none");
+            crate::faults::health::wrap(&shell, at_start);
+            shell.write("baseline.yaml", baseline);
+            let hunt = "hunt flawed.yaml --lab 1 --faults lose-unsynced --rate 100/s --time 4s --blind --until-fail --tries 0 --jobs 1 --budget 25s --json";
+            let said = shell.schism(&Vec::from_iter(hunt.split(' '))).out;
+            let verdict: serde_json::Value =
+                serde_json::from_str(said.lines().last().expect("a verdict")).expect("JSON");
+            assert_eq!(verdict["bugs"][0]["standing"], standing, "{verdict}");
+        }
+    }
+
+    #[test]
     #[ignore = "needs root, sshd, nft, python3, /dev/fuse, loop devices and xfsprogs"]
     fn a_server_that_syncs_passes_on_each_filesystem_also_at_moments() {
         let _alone = root::alone(&NEEDS);
