@@ -198,6 +198,7 @@ impl Need {
         };
         (self.fault, &self.how, &self.takes) == (other.fault, &other.how, &other.takes)
             && (self.at.last() == other.at.last()
+                || self.is_any_restart() && other.is_any_restart()
                 || is_within(self, other)
                 || is_within(other, self))
     }

@@ -27,6 +27,12 @@ fn experiments_decide_and_not_symptoms() {
         (&[KILL], &[KILL, WAL], "lost", Perhaps),
         (&[KILL], &[WAL], "lost", Perhaps),
         (&[KILL, WAL], &[WAL], "lost", Other),
+        (
+            &["{ fault: kill, after: sync ., at: [write wal, sync wal] }"],
+            &["{ fault: kill, after: sync ., at: [sync wal, write wal] }"],
+            "lost",
+            Same,
+        ),
         (&[EMPTIED], &[RENAMED], "lost", Other),
         (&[EMPTIED], &[UNDONE], "lost", Other),
         (
