@@ -39,6 +39,7 @@ mod sight;
 mod spec;
 pub mod story;
 mod switch;
+mod taken;
 mod unfit;
 mod upload;
 
@@ -56,6 +57,8 @@ pub use faults::{
     Pause, Power, Preset, ReadOnly, RollingRestart, Survive, Terminate, Trouble, Upgrade, Wan,
     Wrong, WrongClock,
 };
+#[doc(hidden)]
+pub use inject::Attempt;
 pub use inject::{
     CallsSoFar, Circumstance, Clock, HealReport, Injector, Left, Life, Limits, OnSighting, OnStep,
     ProcessExit, Settled, Sighting, Unhealed, heal_ledger,
@@ -79,4 +82,6 @@ pub use search::{Coverage, Covered, Ending, Episode, Search, Stage, Tries};
 pub use sight::Sight;
 pub use spec::{BadSpec, Faults, TrackSpec};
 pub use switch::Switch;
+#[doc(hidden)]
+pub use taken::{Progress, Taken};
 pub use upload::Uploads;

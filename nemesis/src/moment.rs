@@ -157,7 +157,7 @@ impl fmt::Display for Cue {
 
 impl FaultSpec {
     /// Returns the possible targets, as users write them.
-    pub(crate) fn aims(&self) -> Vec<String> {
+    pub fn aims(&self) -> Vec<String> {
         let places = self.fault().places();
         places
             .split(" or ")

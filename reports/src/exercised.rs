@@ -1,9 +1,19 @@
 //! Builds the report's list of what a run tested, from the counts of the checker `coverage`.
 
-use crate::{Doubt, Report, number::grouped};
+use crate::{Doubt, Report, account, number::grouped};
 
 /// The largest number of lines in the list.
 const MAX_LINES: usize = 40;
+
+/// Returns what the account says was not done. The reasons of a verdict `unknown` stand elsewhere.
+pub(crate) fn untested(report: &Report) -> Vec<&str> {
+    let Some(check) = report.checks.iter().find(|it| it.name == account::CHECK) else {
+        return Vec::new();
+    };
+    let open = check.cause.iter().filter(|it| !report.causes.contains(it));
+    let all = open.map(|it| &it.text).chain(&check.evidence.notes);
+    all.map(String::as_str).collect()
+}
 
 /// Returns the lines of the list. They say what the run tested. They also say what it did not test, because the verdict `pass`
 /// does not cover those things.
@@ -26,7 +36,11 @@ pub(crate) fn lines(report: &Report) -> Vec<Doubt> {
             cause.text, cause.remedy
         ),
     });
-    let mut all: Vec<Doubt> = cause.chain(counts).chain(notes).collect();
+    let untested = untested(report).into_iter().map(|text| Doubt {
+        settled: false,
+        text: format!("not tested: {text}"),
+    });
+    let mut all: Vec<Doubt> = cause.chain(untested).chain(counts).chain(notes).collect();
     let left_out = all.len().saturating_sub(MAX_LINES);
     if left_out > 0 {
         all.truncate(MAX_LINES);

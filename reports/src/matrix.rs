@@ -274,7 +274,8 @@ impl<'a> Judged<'a> {
     /// Returns the checks that judge the answers to calls. The other checks judge the nodes, or the run itself, for example
     /// whether it made enough calls.
     fn checks(&self) -> impl Iterator<Item = &'a CheckView> {
-        let of_the_run = |name: &str| checkers::OF_EVERY_RUN.contains(&name);
+        let of_the_run =
+            |name: &str| checkers::OF_EVERY_RUN.contains(&name) || name == crate::account::CHECK;
         self.known
             .checks
             .iter()

@@ -70,6 +70,9 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
             row(&mut out, style, "allowed", note);
         }
         row(&mut out, style, "faults", &faults_line(report));
+        for text in crate::exercised::untested(report) {
+            row(&mut out, style, "untested", text);
+        }
     }
     row(&mut out, style, "ops", &ops_line(report));
     for (name, _, text) in report.measures.rows() {

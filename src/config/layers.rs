@@ -43,6 +43,11 @@ pub(crate) enum Origin {
     Recorded(String),
 }
 
+impl Origin {
+    /// The origin of every value that a hunt sets.
+    pub(crate) const HUNT: Self = Self::Flag("schism hunt");
+}
+
 impl fmt::Display for Origin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

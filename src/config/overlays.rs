@@ -106,6 +106,16 @@ impl Layers {
         self.added.iter().any(sets)
     }
 
+    /// Returns true if this value, or one within it, is the user's choice, and not a default or a draw of a hunt.
+    pub(crate) fn is_chosen(&self, path: &str) -> bool {
+        let is_own = |(set, _): &(&String, _)| set.split('.').next() == Some(path);
+        // The process of a hunt's run has only the names of the origins.
+        match self.origins.iter().find(is_own) {
+            Some((_, origin)) => origin.to_string() != Origin::HUNT.to_string(),
+            None => self.is_set(path),
+        }
+    }
+
     /// Removes the value under these keys.
     pub(crate) fn unset(&mut self, keys: &[&str]) {
         let Some((last, around)) = keys.split_last() else {

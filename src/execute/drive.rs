@@ -14,7 +14,7 @@ use control::{Cluster, Command};
 use generator::Seed;
 use kit::{Lacks, Service};
 use nemesis::{Arrangement, Capabilities, DeadMan, Sight};
-use reports::{Report, RunMeta};
+use reports::{Report, RunMeta, account::Account};
 use runner::{
     RunClock, StopToken,
     store::{META, RunDir},
@@ -28,7 +28,7 @@ use subject::{
 };
 
 use super::{
-    episodes,
+    account, episodes,
     judge::judge,
     planned,
     recover::{Driven, recover},
@@ -72,6 +72,8 @@ pub(crate) struct Ready {
     pub(crate) settings: Settings,
     /// The workload's operations that the target does not support. They are determined after the target has started.
     pub(crate) lacks: Lacks,
+    /// What the run is asked for.
+    pub(crate) asked: Account,
 }
 
 /// A run that is over.
@@ -191,6 +193,7 @@ async fn drive(
     ui: Arc<Ui>,
     stop: StopToken,
 ) -> Result<Driven, Failure> {
+    let asked = ready.asked.clone();
     let (stage, mut clients) = Stage::open(ready, sight, clock, &ui, stop).await?;
     let companions = &stage.watch.cluster.nodes()[stage.watch.cluster.members().len()..];
     if !companions.is_empty() {
@@ -216,7 +219,9 @@ async fn drive(
         }
     };
     let played = stage.watching(playing).await;
-    let driven = recover(&stage, played, clients).await;
+    let mut driven = recover(&stage, played, clients).await;
+    let unclosed = account::close(&stage, asked).err();
+    driven.broken.extend(unclosed.map(|it| it.message));
     drop(follower);
     ui.progress(&stage.counters.snapshot());
     Ok(driven)

@@ -99,13 +99,12 @@ fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Re
         is_loaded: false,
         flooded: Vec::new(),
         all_read: false,
+        must_send: matches!(story, Story::Written(_)) && !stage.config.run.optional_steps,
     };
     let (mut tally, mut written) = (Tally::default(), Ok(()));
-    let untold = |why: String| {
-        if let Story::Written(_) = story {
-            watch.record(&Remark::Untold { why });
-        }
-    };
+    let progress = stage
+        .progress
+        .get_or_init(|| scene.director.progress().clone());
     let mut goes_on = scene.open();
     while goes_on
         && written.is_ok()
@@ -113,14 +112,12 @@ fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Re
         && let Some(step) = scene.director.step(began.elapsed() < stage.time())
     {
         if step.needs_switch() && !has_switch {
-            untold(format!(
-                "the step `{step}` was left out, because only a lab of the run's own has a switch"
-            ));
+            progress.miss("only a lab of the run's own has a switch");
             continue;
         }
         let acted = scene.director.act(step);
         let Ok((told, nodes)) = acted.inspect_err(|why| {
-            untold(format!("the story ended early, because {why}"));
+            progress.miss(why);
             watch
                 .ui
                 .warn(&format!("the story ends here, because {why}"))
@@ -135,10 +132,17 @@ fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Re
         goes_on = scene.call(&told, &nodes);
     }
     if !goes_on && !is_over() {
-        untold("the story ended early, because the cluster was not well".to_owned());
+        progress.miss("the cluster was not well");
         watch
             .ui
             .note("the story ends here, because the cluster is not well");
+    }
+    if goes_on
+        && !is_over()
+        && let Some(told) = scene.director.last_change()
+    {
+        written = written.and(watch.dir.append_json(Told::FILE, &told));
+        tally.add(&told);
     }
     // The end of the run tries again, and reports what stays.
     let _ = scene.director.heal_all();
@@ -161,6 +165,8 @@ struct Scene<'a> {
     flooded: Vec<usize>,
     /// Whether every node answered reads before the first fault.
     all_read: bool,
+    /// Whether a step waits to see that its calls have begun.
+    must_send: bool,
 }
 
 /// What keeps nodes from agreeing.
@@ -207,13 +213,24 @@ impl Scene<'_> {
         match *verb {
             Verb::Send(count) => self.send(&nodes.repeat(count as usize), Errand::Burst),
             Verb::Read => self.send(nodes, Errand::Reads),
-            Verb::Calls(count) => _ = (0..count).all(|_| self.writes(nodes, time)),
+            Verb::Calls(count) => {
+                if let Some(made) = (0..count).find(|_| !self.writes(nodes, time)) {
+                    let why = format!(
+                        "it ended at write {}, which did not succeed in time",
+                        made + 1
+                    );
+                    self.director.progress().spare(why);
+                }
+            }
             Verb::Try => _ = self.fails_over(nodes),
             Verb::Measure => {
                 let hope = self.director.hope(settle);
                 let taken = self
                     .fails_over(nodes)
                     .then(|| self.director.time_of_failover(nodes, began, hope));
+                if taken.is_none() {
+                    self.director.progress().miss("no write succeeded");
+                }
                 self.director.measured(taken);
             }
             Verb::Write | Verb::Agree => {
@@ -230,8 +247,16 @@ impl Scene<'_> {
     }
 
     fn send(&self, nodes: &[usize], errand: Errand) {
+        let begun = || nodes.iter().map(|it| self.helm.begun(*it)).sum::<u64>();
+        let before = begun();
         nodes.iter().for_each(|node| self.helm.send(*node, errand));
         self.insist(self.director.failover(), || {}, || self.helm.has_sent());
+        let has_begun = || nodes.is_empty() || begun() > before;
+        if self.must_send && !has_begun() && !self.insist(AGAIN.1, || {}, has_begun) {
+            self.director
+                .progress()
+                .miss("no client of these nodes was free");
+        }
     }
 
     /// Waits for a write as [`writes`](Self::writes) does, and has the other nodes read meanwhile.

@@ -24,8 +24,12 @@ pub(super) fn judge(
     let work = move || {
         let judged = bug_report::caught(|| {
             bug_report::fail_point("check");
+            let closed = circumstances.health.closed.clone();
             let judged = subject::run(run.path(), circumstances)?;
-            let unwritten = pages::minimal(&run, &judged).err();
+            let account = closed
+                .get()
+                .map_or(Ok(()), |it| super::account::write(&run, it));
+            let unwritten = pages::minimal(&run, &judged).err().or(account.err());
             Ok((
                 causes::told(run.path(), judged.report),
                 unwritten.map(|failure| failure.message),

@@ -7,11 +7,13 @@
 //! `order` describes the requested run. `releases` fetches the server, `provision` creates or finds the nodes, and `refuse` rejects workloads and faults that cannot
 //! work with the target. `start` starts the system, `drive` runs the workload and the faults, and `heal` undoes the faults.
 //! `patience` and `overload` say how long `heal` waits, and whether the machine was too busy. `watch` records what happens to the nodes meanwhile, and `whereabouts` where their data is. `judge` checks the records, and `seal` writes the verdict of a run that ended early.
+//! `account` enters what the run is asked for, and says what has become of its steps and faults.
 //! With `schedule: crashes`, the module `crashes` takes the place of `start`, `drive` and `heal`.
 //!
 //! The recorded calls are always checked, even if an earlier step failed. Errors are reported separately from findings. The
 //! verdict is written last, and a failure to write a report such as `report.html` does not change it.
 
+pub(crate) mod account;
 pub(crate) mod audition;
 #[cfg(feature = "agent")]
 mod crashes;
@@ -55,7 +57,7 @@ use std::{
 
 use ::nemesis::{Capabilities, DeadMan};
 use generator::Seed;
-use reports::{Conclusion, Report, RunMeta, Told, text};
+use reports::{Conclusion, Report, RunMeta, Told, account::Account, text};
 use runner::store::RunDir;
 use serde_json::json;
 use subject::{
@@ -212,7 +214,7 @@ type Open<'a> = dyn Fn(&Known) -> Result<(RunDir, RunMeta), Failure> + 'a;
 /// Connects to the nodes, deploys the system, runs the workload, and removes what it deployed.
 fn deploy(
     entry: &RegisteredTarget,
-    mut config: Config,
+    (mut config, mut asked): (Config, Account),
     seed: Seed,
     open: &Open<'_>,
     runs: &Path,
@@ -265,6 +267,11 @@ fn deploy(
         caveats: service.caveats().to_vec(),
     })?;
     dir.write_json(ACCESS, &access)?;
+    account::enter_checks(&mut asked, &config, &service, cluster.members().len());
+    if crashes {
+        account::close_states(&mut asked, &config, cluster.nodes().len());
+    }
+    account::write(&dir, &asked)?;
     if let Some((size, left)) = Size::of(&config, Some(&meta.expectation)).zip(headroom::left())
         && size.memory_mb * 1e6 > left as f64
     {
@@ -307,6 +314,7 @@ fn deploy(
         capabilities,
         deadman,
         mounts: Default::default(),
+        asked,
     };
     let concluded = match crashes {
         #[cfg(feature = "agent")]
@@ -359,6 +367,7 @@ fn attempt(
     }
     let began = Instant::now();
     ui.phase("deploy", Duration::ZERO);
+    let asked = account::asked(&config, &layers);
     let open = |known: &Known| intended.open(known, terminal, ui);
     let Concluded {
         report,
@@ -367,7 +376,7 @@ fn attempt(
         failure,
         dir,
         others,
-    } = deploy(entry, config, seed, &open, terminal.runs(), ui)?;
+    } = deploy(entry, (config, asked), seed, &open, terminal.runs(), ui)?;
     match failure {
         // A violation is never masked by a later error.
         Some(failure) if report.conclusion == Conclusion::Fail => broken.push(failure.message),

@@ -38,6 +38,7 @@ pub(super) async fn play(
     if may_all_fail(config, nodes.len()) {
         plan = plan.widened();
     }
+    stage.progress.get_or_init(|| plan.progress());
     let mut patience = PATIENCE + watch.cluster.slack() * 4;
     if !config.cluster.nodes.is_empty() && config.faults.kinds().contains(&Kind::Power) {
         patience += watch.cluster.boots_within();

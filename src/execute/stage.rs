@@ -8,7 +8,7 @@ use std::{
 use control::Cluster;
 use history::{Nodes, fault::FaultEvent};
 use kit::Service;
-use nemesis::{Capabilities, DeadMan, Injector, Ledger, Sight};
+use nemesis::{Capabilities, DeadMan, Injector, Ledger, Progress, Sight};
 use reports::Window;
 use runner::{Counters, Limits, PhaseSummary, RunClock, StopToken, blocking, store::RunDir};
 use subject::{
@@ -50,6 +50,8 @@ pub(super) struct Stage {
     pub(super) enough: StopToken,
     /// Why the faults stopped before their time, although the clients went on.
     pub(super) mishap: OnceLock<String>,
+    /// What has become of the written steps. The schedule sets it.
+    pub(super) progress: OnceLock<Progress>,
     service: Service,
     first_fault: FirstFault,
 }
@@ -135,6 +137,7 @@ impl Stage {
             seed: ready.seed.derive("faults").0,
             injector: injector.await?,
             mishap: OnceLock::new(),
+            progress: OnceLock::new(),
             config,
             watch,
             counters,

@@ -30,6 +30,7 @@ pub(super) async fn play(
     let Watch { dir, clock, ui, .. } = &stage.watch;
     let teller = Teller::new(&stage.injector, story, &stage.config.faults, stage.seed);
     let (mut teller, from) = (teller.map_err(Failure::usage)?, clock.now());
+    let progress = stage.progress.get_or_init(|| teller.progress().clone());
     let is_drawn = matches!(story, Story::Drawn(_));
     let skipped = |step: &Step| {
         ui.note(&format!(
@@ -50,6 +51,7 @@ pub(super) async fn play(
             Ok(None) => continue,
             Err(why) => {
                 ui.warn(&format!("the story ends here, because {why}"));
+                progress.miss(why);
                 break;
             }
         };
@@ -61,6 +63,9 @@ pub(super) async fn play(
                     .step(&stage.enough, wish, stage.settle)
                     .await?
                     .writes;
+                if count > 0 && told.calls.is_empty() {
+                    progress.miss("no call was made");
+                }
             }
             Verb::Write => goes_on = writes(stage, &present, clients, &mut told).await?,
             _ => {}

@@ -91,6 +91,7 @@ pub(super) fn run(first: &Ready, sweep: &Sweep, ui: &Arc<Ui>) -> Result<Conclude
             capabilities: Capabilities::default(),
             deadman: DeadMan::none(),
             mounts: Default::default(),
+            asked: first.asked.clone(),
             settings: settings.clone(),
         };
         let concluded = drive::run(ready, Sight::default(), None, ui)?;

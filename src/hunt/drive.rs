@@ -25,6 +25,7 @@ use subject::{
 };
 
 use super::{
+    account,
     earlier::{self, Earlier},
     examine::Task,
     leads,
@@ -184,7 +185,13 @@ impl<'a> Drive<'a> {
         hunt.seed = seed_text(terms.seed);
         hunt.shard = terms.shard.map(|shard| format!("shard {shard}"));
         let seed = terms.seed.derive(hunt.shard.as_deref().unwrap_or_default());
-        hunt.covered = Some(swarm.ground());
+        let mut ground = swarm.ground();
+        (ground.account).add(&account::asked(
+            &swarm.config,
+            &swarm.layers,
+            terms.args.replication,
+        ));
+        hunt.covered = Some(ground);
         hunt.reuses_nodes = swarm.reuses_nodes();
         hunt.upgrade_to = swarm.release("upgrade_to").map(str::to_owned);
         let chosen = ["version", "binaries", "image"].map(|option| swarm.release(option));

@@ -9,6 +9,7 @@
 //! of [`crate::repeat`] run it and read what it found. `tally` files each finding under a bug, and keeps the `leads`. `examine` repeats a new bug and makes it smaller.
 //! `record` saves everything after each step, `drive` connects the steps, and `screen` shows them.
 
+mod account;
 mod deck;
 mod drive;
 mod dry;

@@ -46,6 +46,8 @@ pub(super) struct Setup {
     pub(super) progress: Option<Vec<Progress>>,
     /// Whether one node at a time may lose power in episodes, whatever `without` says.
     pub(super) one_power_loss: bool,
+    /// Whether another node takes over from a leader. The default is that one does.
+    pub(super) failover: Option<bool>,
     /// The only kinds of fault, if not empty.
     only: Vec<Kind>,
     /// Kinds of fault besides the usual ones.

@@ -141,6 +141,9 @@ impl Tally {
         let has_new_lead = self.note(leads, plan, outcome);
         let hunt = &mut self.record.hunt;
         hunt.version = hunt.version.take().or(outcome.version.clone());
+        if let Some(covered) = &mut hunt.covered {
+            super::account::add(covered, plan, outcome);
+        }
         for (moment, covered) in &outcome.moments.moments {
             if !self.memory.moments.contains_key(moment) {
                 let second = began + covered.first.as_secs_f64();
@@ -196,7 +199,11 @@ impl Tally {
                     .crashes
                     .as_ref()
                     .map_or(0, |it| it.tried - it.undecided);
-                evidence.count(plan.nodes, strikes.sum(), states);
+                evidence.count(
+                    plan.nodes,
+                    strikes.sum::<u64>().saturating_sub(outcome.of_companions),
+                    states,
+                );
             }
             // A bug is looked for again until the baseline accepts it.
             let is_done = |it: &Crashes| {

@@ -10,6 +10,7 @@ use history::{Nanos, fault::FaultSpan};
 use nemesis::{Coverage, story};
 use reports::{
     FindingEntry, VerdictFile,
+    account::Account,
     across::{Ending, Fingerprint},
 };
 use runner::store::{RunDir, Store, VERDICT};
@@ -47,6 +48,9 @@ pub(crate) struct Outcome {
     pub(crate) kinds: BTreeSet<String>,
     /// The number of verified faults of each kind.
     pub(crate) strikes: BTreeMap<String, u64>,
+    /// How many of them hit only nodes that serve no clients.
+    pub(crate) of_companions: u64,
+    pub(crate) account: Account,
     pub(crate) calls: u64,
     /// For a pass, the kinds of fault that were verified, if they differ from those that were asked for.
     pub(crate) verified: Vec<String>,
@@ -108,6 +112,8 @@ impl Outcome {
             faults: 0,
             kinds: BTreeSet::new(),
             strikes: BTreeMap::new(),
+            of_companions: 0,
+            account: Account::default(),
             calls: 0,
             verified: ended.verified,
             warnings: Vec::new(),
@@ -158,7 +164,11 @@ impl Outcome {
         outcome.faults = verdict.faults.injected;
         let injected = record.faults.iter().filter(|it| it.injected.is_some());
         outcome.kinds = injected.map(|it| it.kind.clone()).collect();
+        outcome.account = subject::account::read(dir.path())?.unwrap_or_default();
+        let companions = Health::read(dir.path())?.companions;
         for fault in record.faults.iter().filter(|it| it.took_effect()) {
+            let spares_members = fault.nodes.iter().all(|it| companions.contains(it));
+            outcome.of_companions += u64::from(spares_members && !fault.nodes.is_empty());
             *outcome.strikes.entry(fault.kind.clone()).or_default() += 1;
         }
         (outcome.calls, outcome.warnings) = (verdict.ops.total(), verdict.warnings);

@@ -6,6 +6,7 @@
     reason = "the tests print how long nodes take to heal, but do not assert it"
 )]
 
+mod account;
 mod busybox;
 mod crashes;
 #[expect(

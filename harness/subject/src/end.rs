@@ -3,16 +3,20 @@
 use std::time::Instant;
 
 use checkers::{
-    Caveat, Check, Checker, Finding, Verdict,
+    Cause, Caveat, Check, Checker, Finding, Verdict,
     caveat::Scene,
     convergence::{Convergence, without_final_reads},
     durability::{Durability, Ending},
 };
 use history::{Codec, History};
-use reports::{RunMeta, Window};
+use reports::{
+    RunMeta, Window,
+    account::{Account, Sort, State},
+};
 use workloads::Workload;
 
 use crate::{
+    account::{DURABILITY, of_verdict},
     clients::FinalReads,
     judge::{Looks, timed},
 };
@@ -62,7 +66,7 @@ fn findings(checks: &[Check]) -> impl Iterator<Item = &Finding> {
 impl<O: Codec> End<'_, O> {
     /// Adds to the workload's `checks` those that have something to say. If the run did not finish its final reads, withdraws the
     /// findings that need them instead.
-    pub(crate) fn judge(&self, of_runs: OfRuns<O>, checks: &mut Vec<Check>) {
+    pub(crate) fn judge(&self, of_runs: OfRuns<O>, checks: &mut Vec<Check>, account: &mut Account) {
         let Self {
             history,
             looks,
@@ -70,6 +74,17 @@ impl<O: Codec> End<'_, O> {
             scene,
             ..
         } = *self;
+        let mut report =
+            |(state, why): (State, String)| account.report(Sort::Check, DURABILITY, state, why);
+        let by_workload = || {
+            (
+                State::Done,
+                "the workload's own checkers judge it".to_owned(),
+            )
+        };
+        if of_runs.durability.is_none() {
+            report(by_workload());
+        }
         let rules = looks.final_reads.filter(|_| !meta.imported);
         if rules.is_none() && !(meta.imported && meta.interrupted) {
             return;
@@ -92,7 +107,13 @@ impl<O: Codec> End<'_, O> {
                 rules.awaits_writes && !findings(checks).any(|found| it.is_covered_by(found))
             };
             let durability = of_runs.durability.filter(is_needed);
-            more.extend(durability.map(|it| self.durability(it, rules, reads)));
+            let durability = durability.map(|it| self.durability(it, rules, reads));
+            report(
+                durability
+                    .as_ref()
+                    .map_or_else(by_workload, |it| of_verdict(&it.verdict)),
+            );
+            more.extend(durability);
             more.extend(looks.holds.map(|holds| {
                 let convergence = Convergence::new(holds, reads.from, rules.patience())
                     .except(self.may_differ.to_vec())
@@ -100,10 +121,20 @@ impl<O: Codec> End<'_, O> {
                 timed(&convergence, history, scene.budget)
             }));
         } else {
+            report((State::Missed, "the final reads were not made".to_owned()));
             let unproven = (looks.needs_final_reads)(&meta.expectation);
             for check in &mut *checks {
                 without_final_reads(&mut check.verdict, unproven);
             }
+        }
+        for node in self.may_differ.iter().filter(|_| meta.nodes.len() > 1) {
+            let why = "it may differ from the others after its faults";
+            account.report(
+                Sort::Check,
+                &format!("of the copy on {node}"),
+                State::Untried,
+                why,
+            );
         }
         more.retain(
             |check| !matches!(&check.verdict, Verdict::Pass(evidence) if evidence.notes.is_empty()),
@@ -111,7 +142,7 @@ impl<O: Codec> End<'_, O> {
         checks.extend(more);
     }
 
-    fn durability(&self, durability: Durability<O>, rules: FinalReads, reads: Window) -> Check {
+    fn durability(&self, mut durability: Durability<O>, rules: FinalReads, reads: Window) -> Check {
         let allows = |finding: &Finding| {
             let caveat = self
                 .caveats
@@ -122,13 +153,32 @@ impl<O: Codec> End<'_, O> {
         let mut ending = Ending::new(reads.from..=reads.until, rules.patience());
         (ending.excused, ending.allows) = (self.may_differ, &allows);
         let began = Instant::now();
+        if self.recorded.is_none() {
+            let calls = self.history.spans().iter();
+            calls.for_each(|call| durability.record(call, &ending.reads));
+        }
+        let durability = self.recorded.unwrap_or(&durability);
+        let mut verdict = durability.judge(self.history, &ending);
+        // What an excused node lacks is no violation, but some node must still show it.
+        if matches!(verdict, Verdict::Pass(_)) && !self.may_differ.is_empty() {
+            ending.excused = &[];
+            verdict = match durability.judge(self.history, &ending) {
+                Verdict::Fail(found) => Verdict::Unknown(Cause {
+                    code: "durability/excused".to_owned(),
+                    text: format!(
+                        "no node shows an acknowledged write, but faults allow {} to lack data. {}",
+                        self.may_differ.join(", "),
+                        found[0].explanation
+                    ),
+                    remedy: "run it again without the faults that damage files, or keep them away from most nodes".to_owned(),
+                }),
+                other => other,
+            };
+        }
         Check {
             name: Durability::<O>::NAME.to_owned(),
             decides: Durability::<O>::DECIDES.to_owned(),
-            verdict: match self.recorded {
-                Some(recorded) => recorded.judge(self.history, &ending),
-                None => durability.check(self.history, &ending),
-            },
+            verdict,
             took: began.elapsed(),
         }
     }

@@ -10,10 +10,14 @@ use checkers::{
     health::Intact,
 };
 use history::{Codec, History, Operation, fault::FaultSpan};
-use reports::{FindingView, MAX_MESSAGES, NodeLog, Passage, Report, RunMeta, Summary};
+use reports::{
+    FindingView, MAX_MESSAGES, NodeLog, Passage, Report, RunMeta, Summary,
+    account::{self, Sort, State},
+};
 
 use crate::{
     Ask,
+    account::{HISTORY, close_checks},
     clients::FinalReads,
     end::{End, OfRuns},
     health,
@@ -172,9 +176,9 @@ pub(crate) fn judge_with<O: Codec>(
         .any(partitioned)
         .then(|| Cap::<O>::new(serves).faults(its_faults.clone()));
     let told = |cap: Cap<O>, checks: &[Check]| {
-        let by_workload = checks
-            .iter()
-            .filter(|check| !OF_EVERY_RUN.contains(&check.name.as_str()));
+        let by_workload = checks.iter().filter(|check| {
+            !OF_EVERY_RUN.contains(&check.name.as_str()) && check.name != account::CHECK
+        });
         // The findings of a long run do not say whether its opening had violations too.
         let by_workload = by_workload
             .filter(|check| long.is_none() || !matches!(check.verdict, Verdict::Fail(_)));
@@ -209,7 +213,9 @@ pub(crate) fn judge_with<O: Codec>(
                 coverage = coverage.changes(changes).final_reads_from(last);
                 if !meta.faults.is_empty() {
                     coverage = coverage.faults(faults.clone()).at_work(at_work);
-                    coverage = coverage.script(scripted(&meta.config));
+                    if health.account.is_none() {
+                        coverage = coverage.script(scripted(&meta.config));
+                    }
                     if has_episodes(&meta.config) {
                         // Their faults are meant to be short, and their calls are aimed at them.
                         coverage = coverage.shortest_window(std::time::Duration::ZERO);
@@ -250,7 +256,16 @@ pub(crate) fn judge_with<O: Codec>(
                 caveats: health.caveats(),
                 recorded: long.and_then(|long| long.durability.as_ref()),
             };
-            end.judge(of_runs, &mut checks);
+            let mut account = health.account.clone().unwrap_or_default();
+            if let Some(own) = checks.first().map(|it| &it.name) {
+                account.report(
+                    Sort::Check,
+                    HISTORY,
+                    State::Done,
+                    format!("judged by {own}"),
+                );
+            }
+            end.judge(of_runs, &mut checks, &mut account);
             for check in &mut checks {
                 add_messages(&mut check.verdict, &messages, &faults);
             }
@@ -286,6 +301,19 @@ pub(crate) fn judge_with<O: Codec>(
                 Check { verdict, ..check }
             }));
             checks.extend(of_nodes);
+            if health.account.is_some() {
+                let ok = summary.stats().counts.ok;
+                let state = if ok > 0 { State::Done } else { State::Missed };
+                account.report(
+                    Sort::Workload,
+                    &meta.workload,
+                    state,
+                    format!("{ok} calls succeeded"),
+                );
+                close_checks(&mut account, &checks, &health, logs.len());
+                checks.push(account.check());
+                let _ = health.closed.set(account);
+            }
             crate::taken::explain(&mut checks, &power_failures, health.cured.is_some());
             (checks, cap, summary)
         }
@@ -315,7 +343,7 @@ pub(crate) fn judge_with<O: Codec>(
     }
 }
 
-/// Returns the kind of each fault in the script of a recorded configuration.
+/// Returns the kind of each fault in the script of a recorded configuration, for a run without an account.
 fn scripted(config: &str) -> Vec<String> {
     let config: serde_yaml::Value = serde_yaml::from_str(config).unwrap_or_default();
     let script = serde_yaml::from_value(config["schedule"]["script"].clone());

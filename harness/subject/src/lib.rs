@@ -5,6 +5,8 @@
 //! what that code needs: the records of a run, the verdicts on its nodes, and the program's errors. Only the program uses it, and its
 //! items may change in any release.
 
+#[doc(hidden)]
+pub mod account;
 pub mod calls;
 pub mod clients;
 pub mod crashes;

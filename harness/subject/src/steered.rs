@@ -64,6 +64,8 @@ struct Orders {
     /// The workers whose open calls count for the replies, and whether each is a write.
     open: Vec<(usize, bool)>,
     written: u64,
+    /// The number of calls that have begun on each node.
+    begun: BTreeMap<usize, u64>,
     is_over: bool,
 }
 
@@ -119,6 +121,12 @@ impl Helm {
     /// Returns the number of writes that were heard to succeed.
     pub fn written(&self) -> u64 {
         self.lock().written
+    }
+
+    /// Returns the number of calls that have begun on a node.
+    #[doc(hidden)]
+    pub fn begun(&self, node: usize) -> u64 {
+        self.lock().begun.get(&node).copied().unwrap_or_default()
     }
 
     /// Ends the calls.
@@ -288,6 +296,8 @@ impl<O: Codec> Generator<O> for Steered<O> {
         let outcome = match &event.moment {
             Moment::Invoke(call) => {
                 let is_write = (self.changes)(call);
+                let node = worker % orders.replies.len();
+                *orders.begun.entry(node).or_default() += 1;
                 self.writing
                     .extend(is_write.then_some((worker, event.time)));
                 return orders.open.push((worker, is_write));

@@ -12,6 +12,7 @@
 //! on a node, so a slow injection does not delay the healing of another fault. Two faults never affect the same process at once,
 //! but any number of faults may cut the same link.
 
+mod attempts;
 mod decide;
 mod hands;
 mod registry;
@@ -28,6 +29,8 @@ use std::{
     time::{Duration, Instant},
 };
 
+pub use attempts::Attempt;
+use attempts::Attempts;
 use control::{Cluster, Command, Net, RemoteExt, System};
 use decide::Declined;
 pub(crate) use hands::at_once;
@@ -95,6 +98,7 @@ pub struct Injector {
     boot: Duration,
     calls: CallsSoFar,
     registry: Registry,
+    attempts: Attempts,
     vigil: Vigil,
     traps: Traps,
     wires: Wires,
@@ -146,6 +150,7 @@ impl Injector {
             },
             calls: Arc::new(|| (0, 0)),
             registry: Registry::default(),
+            attempts: Attempts::default(),
             vigil: Vigil::default(),
             traps: Traps::default(),
             wires: Wires::default(),
@@ -202,22 +207,27 @@ impl Injector {
     /// Carries out an order, and returns after its last step. `Fail` means that no node was changed. `Info` means that the fault,
     /// or a part of it, may still be in force.
     pub fn carry_out(&self, order: &Order) -> Outcome<Carried> {
+        let inject = |fault, spec, seed, among, can_wait| {
+            self.attempting((fault, spec, seed), || {
+                self.inject(fault, spec, seed, among, can_wait)
+            })
+        };
         match order {
             Order::Inject { fault, spec, seed }
             | Order::At {
                 fault, spec, seed, ..
             } => {
-                let outcome = self.inject(*fault, spec, *seed, None, false);
+                let outcome = inject(*fault, spec, *seed, None, false);
                 self.disarm(*fault);
                 outcome
             }
-            Order::Offer { fault, spec, seed } => self.inject(*fault, spec, *seed, None, true),
+            Order::Offer { fault, spec, seed } => inject(*fault, spec, *seed, None, true),
             Order::Repeat {
                 fault,
                 spec,
                 seed,
                 among,
-            } => self.inject(*fault, spec, *seed, Some(among), false),
+            } => inject(*fault, spec, *seed, Some(among), false),
             Order::Watch { fault, event } => self.watch(*fault, event),
             Order::Heal { fault } => self.heal(*fault, Instant::now() + self.limits.heal),
         }

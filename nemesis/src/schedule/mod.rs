@@ -32,7 +32,7 @@ pub use self::{
 };
 use crate::{
     Aim, Ambush, Awaited, BadSpec, Carried, FaultSpec, Faults, Kind, Nemesis, Order, Place as _,
-    TimeRange, Trigger,
+    Progress, TimeRange, Trigger,
 };
 
 /// The pause before a track checks again whether its trigger event has happened.
@@ -59,6 +59,7 @@ pub struct Schedule {
     news: Vec<String>,
     /// The orders that are being carried out. Maps the process that runs an order to the order's fault and start time.
     open: BTreeMap<Process, (FaultId, Nanos)>,
+    progress: Progress,
 }
 
 impl Schedule {
@@ -95,6 +96,7 @@ impl Schedule {
             next: 0,
             news: Vec::new(),
             open: BTreeMap::new(),
+            progress: Progress::default(),
         }
     }
 
@@ -116,11 +118,23 @@ impl Schedule {
         self.tracks.len().min(Workers::MAX)
     }
 
+    /// Returns what becomes of the faults of a script or a sequence. Lines without a fault have no position.
+    #[doc(hidden)]
+    pub fn progress(&self) -> Progress {
+        self.progress.clone()
+    }
+
     /// Returns the number for the next fault of this track.
     fn number(&mut self, at: usize) -> FaultId {
+        let step = match &self.tracks[at].source {
+            Source::Sequence { steps, .. } => Some(self.tracks[at].begun as usize % steps.len()),
+            Source::Once(_) | Source::On { .. } => Some(at),
+            Source::Every { .. } | Source::Mix { .. } => None,
+        };
         *self.tracks[at].number.get_or_insert_with(|| {
             let fault = FaultId(self.next);
             self.next += 1;
+            self.progress.order(step, fault);
             fault
         })
     }

@@ -122,6 +122,16 @@ impl Cast {
         Vec::from_iter(at.map(|at| self.step(verb.clone(), at)))
     }
 
+    /// Returns whether a written step that stands for no step asks for what is the case anyway.
+    pub(super) fn is_so(&self, written: &Step) -> bool {
+        let is_meant = |at: usize| (written.node.iter()).all(|it| *it == self.members[at].part);
+        match written.verb {
+            Verb::Start | Verb::Heal => true,
+            Verb::Lead => written.role != Some(Role::Follower) && self.leader.is_some_and(is_meant),
+            _ => false,
+        }
+    }
+
     /// Returns the node that a step names by its real name.
     pub(super) fn member(&mut self, step: &Step) -> Option<&mut Member> {
         let mut all = self.members.iter_mut();

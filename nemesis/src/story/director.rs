@@ -22,7 +22,7 @@ use super::{
     tactics::{Means, Tactic, Tactician},
 };
 use crate::{
-    Faults, Injector, Order, Switch,
+    Faults, Injector, Order, Progress, Switch,
     inject::at_once,
     switch::{Link, Rule},
 };
@@ -44,6 +44,9 @@ const DRIPS: u32 = 10;
 /// The time for which a server that was started may not yet take part in an election.
 const STARTING: Duration = Duration::from_secs(3);
 
+/// Why a step for connections has done nothing.
+const UNUSED: &str = "no connection has used these links";
+
 /// A story in episodes that is in progress.
 pub struct Director<'a> {
     pub(super) injector: &'a Arc<Injector>,
@@ -61,6 +64,8 @@ pub struct Director<'a> {
     pub(super) reported: Option<usize>,
     /// All nodes that claimed to lead when the leader was last looked for.
     pub(super) claims: Vec<usize>,
+    /// The nodes that the system named when it last named any.
+    pub(super) known: Vec<usize>,
     /// The faults on nodes, by the word of the verb that ends each, and its node.
     lasting: BTreeMap<(&'static str, usize), FaultId>,
     /// The nodes whose clients are delayed, each with the record of that fault.
@@ -116,6 +121,13 @@ impl<'a> Director<'a> {
                 ));
             }
         }
+        // An election shows only against the leader before it.
+        let mut looks = due.iter().map(|it| &it.verb);
+        let first = looks.find(|it| matches!(it, Verb::Episode(_) | Verb::Elect));
+        let leading =
+            Vec::from_iter((first == Some(&Verb::Elect)).then(|| injector.leading())).concat();
+        let known = (0..network.names.len()).filter(|at| leading.contains(&network.names[*at]));
+        let known = known.collect();
         let (leader, reported, lasting, works, started, failovers) = Default::default();
         let (parts, rng) = (network.names.clone(), Pcg64::seed_from_u64(seed));
         Ok(Self {
@@ -130,6 +142,7 @@ impl<'a> Director<'a> {
             leader,
             reported,
             claims: Vec::new(),
+            known,
             lasting,
             detained: BTreeMap::new(),
             works,
@@ -148,7 +161,33 @@ impl<'a> Director<'a> {
         {
             self.due = tactician.episode().into();
         }
+        if self.tactician.is_none() && !self.due.is_empty() {
+            self.progress().begin();
+        }
         self.due.pop_front()
+    }
+
+    /// Returns what becomes of the written steps.
+    #[doc(hidden)]
+    pub fn progress(&self) -> &Progress {
+        &self.network.progress
+    }
+
+    /// Returns a last step of a drawn story if its last episode has changed the leader, which no next episode will notice.
+    #[doc(hidden)]
+    pub fn last_change(&mut self) -> Option<Told> {
+        self.tactician.as_ref()?;
+        self.injector.subject().1.primaries()?;
+        let (before, at) = (self.leader, self.injector.now());
+        self.find_leader(&self.running());
+        let leader = self.reported.take().filter(|it| Some(*it) != before)?;
+        Some(Told {
+            at,
+            step: Step::of(Verb::Settle),
+            fault: None,
+            calls: Vec::new(),
+            leader: Some(self.network.names[leader].clone()),
+        })
     }
 
     /// Returns the usual time of a failover, which steps call `T`. A third were quicker; the slow ones took several rounds.
@@ -265,11 +304,21 @@ impl<'a> Director<'a> {
             self.started = None;
         }
         self.network.filter()?;
-        let leader = self.find_leader(&self.running());
+        let leader = self.find_leader(&self.running()).unwrap_or_else(|| {
+            let why = "the system named no leader, so one was guessed from the traffic";
+            match begins {
+                true => self.progress().spare(why),
+                false => self.progress().miss(why),
+            }
+            self.infer(&self.running(), self.failover() / 2)
+        });
         named.extend(self.running());
         let follower = named
             .into_iter()
             .find(|at| *at != leader && role == Some(Role::Follower));
+        if role == Some(Role::Follower) && follower.is_none() {
+            self.progress().miss("no follower was running");
+        }
         Ok(self.cast(follower.unwrap_or(leader), name))
     }
 
@@ -329,6 +378,7 @@ impl<'a> Director<'a> {
             self.network.filter()?;
         }
         match &step.verb {
+            Verb::Hold | Verb::Cut if links.is_empty() => self.progress().miss("it names no link"),
             Verb::Detain => nodes.iter().try_for_each(|at| self.detain(*at))?,
             _ if step.needs_switch() => self.switch(step, nodes, links),
             Verb::Hold => self.network.set(links, Rule::Hold, leader),
@@ -355,6 +405,9 @@ impl<'a> Director<'a> {
         let ends = Vec::from_iter(
             (0..self.parts.len()).filter(|at| links.iter().any(|it| it.0 == *at || it.1 == *at)),
         );
+        if matches!(step.verb, Verb::Release(_) | Verb::Drip) && !self.network.holds_any(links) {
+            self.progress().miss("none of these links was held");
+        }
         match step.verb {
             Verb::Release(pieces) => switch.lock().set(links, None, pieces),
             Verb::Drip => {
@@ -376,6 +429,10 @@ impl<'a> Director<'a> {
                     );
                     left -= u32::from(oldest.is_some());
                 }
+                if left > 0 {
+                    self.progress()
+                        .miss(format!("{left} of the pieces were never sent"));
+                }
             }
             Verb::Trickle(lasting) => {
                 let (until, gap) = (
@@ -393,8 +450,9 @@ impl<'a> Director<'a> {
             }
             Verb::Reset => {
                 let told = switch.lock().reset(links, step.is_busiest);
-                if told > 0 {
-                    self.network.note_reset(step.to_string(), &ends, told);
+                match told {
+                    0 => self.progress().miss(UNUSED),
+                    _ => self.network.note_reset(step.to_string(), &ends, told),
                 }
             }
             Verb::Strand if switch.lock().strand(links, step.is_busiest) > 0 => {
@@ -403,7 +461,7 @@ impl<'a> Director<'a> {
             Verb::Hold if switch.lock().hold_busiest(links) > 0 => {
                 self.network.note_single(step.to_string(), ends)
             }
-            _ => {}
+            _ => self.progress().miss(UNUSED),
         }
     }
 
@@ -426,6 +484,16 @@ impl<'a> Director<'a> {
             };
             Some((*at, self.network.number(), alone.fault(self.faults)?))
         }));
+        let progress = self.progress();
+        each.iter()
+            .for_each(|it| progress.order(progress.current(), it.1));
+        // A paused server that is passed over outlives its kill.
+        let is_passed_over = |at: &usize| {
+            each.iter().all(|it| it.0 != *at) && !self.lasting.contains_key(&(end.word(), *at))
+        };
+        if each.is_empty() || *end == Verb::Start && nodes.iter().any(is_passed_over) {
+            progress.miss("a node was still under an earlier fault");
+        }
         let outcomes = at_once(&each, |(_, fault, spec)| {
             injector.carry_out(&Order::Inject {
                 fault: *fault,
@@ -463,6 +531,7 @@ impl<'a> Director<'a> {
     fn work(&mut self, step: &Step) -> Option<FaultId> {
         let (spec, injector) = (step.fault(self.faults)?, Arc::clone(self.injector));
         let (fault, seed) = (self.network.number(), self.draw());
+        self.progress().order(self.progress().current(), fault);
         self.works.push(std::thread::spawn(move || {
             injector.carry_out(&Order::Inject { fault, spec, seed });
             heal(&injector, fault)

@@ -32,8 +32,8 @@ impl Director<'_> {
         Some(told)
     }
 
-    /// Finds the leader among these nodes.
-    pub(super) fn find_leader(&mut self, among: &[usize]) -> usize {
+    /// Finds the leader among these nodes, if the system names one.
+    pub(super) fn find_leader(&mut self, among: &[usize]) -> Option<usize> {
         let until = Instant::now() + self.failover() * PATIENCE;
         while let Some(told) = self.ask().filter(|_| self.goes_on(until)) {
             let mut said = told
@@ -44,12 +44,12 @@ impl Director<'_> {
             let rank = |at: &&usize| (Some(**at) == self.leader, self.claims.contains(at));
             if let Some(&leader) = said.iter().min_by_key(rank) {
                 let is_news = self.is_news(leader, &said);
-                self.claims = said;
-                return self.crown(leader, is_news);
+                (self.known, self.claims) = (said.clone(), said);
+                return Some(self.crown(leader, is_news));
             }
             self.sleep(self.failover() / 10);
         }
-        self.infer(among, self.failover() / 2)
+        None
     }
 
     /// Returns false if `leader` is only one of several, as in a system with shards, and has led before.
@@ -78,7 +78,7 @@ impl Director<'_> {
     }
 
     /// Takes for the leader the node that keeps sending to the most others during this time. Chance decides between equals.
-    fn infer(&mut self, among: &[usize], time: Duration) -> usize {
+    pub(super) fn infer(&mut self, among: &[usize], time: Duration) -> usize {
         let (size, switch) = (self.network.names.len(), self.network.switch.clone());
         let sent = |from: &usize| {
             Vec::from_iter((0..size).map(|to| {
@@ -125,6 +125,10 @@ impl Director<'_> {
             None => {
                 self.network.set(&links, Rule::Open, None);
                 let is_asked = self.injector.subject().1.primaries().is_some();
+                self.progress().miss(match is_asked {
+                    true => "nobody was elected",
+                    false => "the system reports no leader, so no election can be seen",
+                });
                 self.sleep(self.failover() * u32::from(!is_asked));
                 self.infer(group, self.failover() / 2)
             }
@@ -186,6 +190,12 @@ impl Director<'_> {
             let is_new = |at: &&usize| !old.contains(at) || began.elapsed() > time * 2;
             if let Some(leader) = said.iter().find(is_new) {
                 let is_news = !old.contains(leader) || self.is_news(*leader, &all);
+                if old.contains(leader) && said.iter().all(|it| self.known.contains(it)) {
+                    let name = &self.network.names[*leader];
+                    self.progress()
+                        .miss(format!("nobody was elected: {name} led before"));
+                }
+                self.known.clone_from(&said);
                 return Ok(Some((*leader, is_news)));
             }
             old = said;

@@ -12,7 +12,7 @@ use history::{
 };
 
 use crate::{
-    FaultSpec, Injector, Kind, Order, Switch,
+    FaultSpec, Injector, Kind, Order, Progress, Switch,
     faults::Links,
     switch::{Link, Rule},
 };
@@ -31,6 +31,9 @@ pub(super) struct Network<'a> {
     record: Option<(FaultEvent, u64)>,
     /// The groups that packet filters cut off.
     filtered: BTreeMap<Vec<usize>, FaultId>,
+    pub(super) progress: Progress,
+    /// The written step that has last closed links.
+    closer: Option<usize>,
 }
 
 /// Returns the links from some nodes to others.
@@ -58,6 +61,8 @@ impl<'a> Network<'a> {
             singles,
             record,
             filtered,
+            progress: Progress::default(),
+            closer: None,
         }
     }
 
@@ -79,6 +84,9 @@ impl<'a> Network<'a> {
 
     /// Records a rule, and leaves the switch to the caller.
     pub(super) fn note(&mut self, links: &[Link], rule: Rule, leader: Option<usize>) {
+        if rule != Rule::Open {
+            self.closer = self.progress.current();
+        }
         let before = (self.rules.clone(), self.singles.len());
         self.singles.retain(|(_, ends)| {
             rule != Rule::Open || !between(ends, ends).iter().all(|it| links.contains(it))
@@ -110,6 +118,14 @@ impl<'a> Network<'a> {
         self.rules.clear();
         self.singles.clear();
         self.renew(None);
+    }
+
+    /// Returns whether any of these links, or any single connection, keeps data back.
+    pub(super) fn holds_any(&self, links: &[Link]) -> bool {
+        !self.singles.is_empty()
+            || links
+                .iter()
+                .any(|it| self.rules.get(it) == Some(&Rule::Hold))
     }
 
     /// Returns the present state in words, unless all links work.
@@ -239,6 +255,7 @@ impl<'a> Network<'a> {
                     spec,
                     seed: 0,
                 });
+                self.progress.order(self.closer, fault);
                 self.filtered.insert(group.clone(), fault);
             }
         }

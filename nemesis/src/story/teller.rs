@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 use history::{Nanos, Outcome, fault::FaultId};
 use serde::{Deserialize, Serialize};
 
-use super::{Step, Story, Verb, cast::Cast, walk::Walker};
-use crate::{Coverage, Faults, Injector, Order};
+use super::{Role, Step, Story, Verb, cast::Cast, walk::Walker};
+use crate::{Coverage, Faults, Injector, Order, Progress};
 
 /// A step that was carried out: a line of `story.jsonl`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,6 +43,9 @@ pub struct Teller<'a> {
     bound: VecDeque<Step>,
     injected: u32,
     seed: u64,
+    /// All nodes that claim to lead.
+    leaders: Vec<String>,
+    progress: Progress,
 }
 
 impl<'a> Teller<'a> {
@@ -87,7 +90,15 @@ impl<'a> Teller<'a> {
             bound: VecDeque::new(),
             injected: 0,
             seed,
+            leaders: Vec::new(),
+            progress: Progress::default(),
         })
+    }
+
+    /// Returns what becomes of the written steps.
+    #[doc(hidden)]
+    pub fn progress(&self) -> &Progress {
+        &self.progress
     }
 
     /// Returns the next step, or `None` at the end. `skipped` gets the written steps that make no sense at their place.
@@ -97,6 +108,7 @@ impl<'a> Teller<'a> {
             let leaders = Vec::from_iter(asks.then(|| self.injector.leading())).concat();
             let mut present = self.cast.present().into_iter();
             self.cast.leader = present.find(|at| leaders.contains(&members[*at].name));
+            self.leaders = leaders;
         }
         if let Some(walker) = &mut self.walker {
             return walker.next(&self.cast);
@@ -104,11 +116,33 @@ impl<'a> Teller<'a> {
         while self.bound.is_empty() {
             let written = self.written.pop_front()?;
             self.bound = self.cast.bind(&written).into();
+            self.progress.begin();
+            match self.bound.front() {
+                Some(step) => self.check_role(written.role, step),
+                None if self.cast.is_so(&written) => self.progress.spare("that was so already"),
+                None => self.progress.miss("no such node was running and connected"),
+            }
             if self.bound.is_empty() {
                 skipped(&written);
             }
         }
         self.bound.pop_front()
+    }
+
+    /// Notes if the node of a step lacks the role that was written.
+    fn check_role(&self, role: Option<Role>, step: &Step) {
+        let Some(node) = step.node.as_ref().filter(|_| step.verb.kind().is_some()) else {
+            return;
+        };
+        match role {
+            Some(Role::Leader) if !self.leaders.contains(node) => self
+                .progress
+                .miss(format!("it struck {node}, which was not known to lead")),
+            Some(Role::Follower) if self.leaders == [node.as_str()] => self
+                .progress
+                .miss(format!("it struck {node}, which was the leader")),
+            _ => {}
+        }
     }
 
     /// Carries out a step, except for its calls. Returns `None` if it has changed nothing, and an error if the state of a node is in
@@ -124,6 +158,7 @@ impl<'a> Teller<'a> {
         let injects = spec.is_some();
         if let Some(spec) = spec {
             self.injected += 1;
+            self.progress.order(self.progress.current(), fault);
             let seed = self.seed.wrapping_add(fault.0.into());
             match self
                 .injector

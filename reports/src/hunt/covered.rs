@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Evidence, Hunt, Map, Moments, Standing};
 use crate::{
+    account::{Account, by_reason},
     escape::{PROSE, inert},
     number::{count, grouped},
 };
@@ -36,6 +37,12 @@ pub struct Covered {
     pub tactics: BTreeMap<String, u64>,
     /// The number of changes of leader that these have seen.
     pub leaders: u64,
+    /// What the user has asked for, and what has become of it in all clusters together.
+    #[doc(hidden)]
+    pub account: Account,
+    /// The first of each kind of warning of the runs that is no lead, by its code.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub warnings: BTreeMap<String, String>,
 }
 
 impl Covered {
@@ -77,6 +84,8 @@ impl Covered {
             .zip(other.evidence)
             .and_then(|(a, b)| a.plus(b));
         self.add_episodes(&other.tactics, other.leaders);
+        self.account.add(&other.account);
+        self.warnings.extend(other.warnings.clone());
         self.calls += other.calls;
         self.states += other.states;
         self.exhausted.extend(other.exhausted.iter().cloned());
@@ -152,6 +161,12 @@ impl Hunt {
             0 => (self.lacks(), self.meets()),
             _ => Default::default(),
         };
+        // With a bug, nobody asks what a pass needs.
+        let open = covered.account.open().filter(|_| lacks.is_empty());
+        let untested = by_reason(open.chain(covered.account.listed())).into_iter();
+        let warnings = covered.warnings.iter();
+        let remarks = (untested.map(|it| ("untested", it)))
+            .chain(warnings.map(|(code, text)| ("warning", format!("{code}: {text}"))));
         let lines = [
             ("a pass needs", &lacks[..]),
             ("evidence", &meets[..]),
@@ -167,6 +182,7 @@ impl Hunt {
         let impossible = impossible.iter().map(|it| ("not possible", &it[..]));
         (lines.into_iter().chain(impossible))
             .filter_map(line)
+            .chain(remarks.map(|(label, text)| (label, inert(&text, PROSE))))
             .collect()
     }
 }
@@ -209,8 +225,6 @@ mod tests {
         let map = Map::from([("sync wal".to_owned(), BTreeMap::new())]);
         assert!(hunt.coverage(&map).is_empty());
         hunt.covered = Some(Covered {
-            tactics: BTreeMap::new(),
-            leaders: 0,
             workloads: ["bank", "queue", "log"].map(String::from).into(),
             kinds: kinds
                 .map(|it| (it.to_owned(), it != "power" && it != "upgrade"))
@@ -221,6 +235,7 @@ mod tests {
             states: 884,
             evidence: None,
             exhausted: ["bank on 1 with kill".to_owned()].into(),
+            ..Covered::default()
         });
         let lines = hunt.coverage(&map).into_iter();
         assert_eq!(

@@ -3,7 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::Hunt;
-use crate::number::grouped;
+use crate::{
+    account::{Account, Sort, State, by_reason},
+    number::grouped,
+};
 
 /// The fewest calls and crash states, together, that make a pass.
 const CALLS: u64 = 100;
@@ -26,7 +29,7 @@ pub struct Evidence {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Ordeal {
-    /// A live fault whose effect was verified.
+    /// A live fault whose effect was verified, and that did not hit only companions.
     #[default]
     Strike,
     /// A crash state, because the user has asked for nothing else.
@@ -57,8 +60,8 @@ impl Evidence {
 }
 
 impl Hunt {
-    /// Returns each demand of the rule in words, after whether it is met. Records of earlier releases have none.
-    fn demands(&self) -> Option<[(bool, String); 3]> {
+    /// Returns the goals that every hunt has. Records of early releases have none.
+    fn goals(&self) -> Option<Account> {
         let covered = self.covered.as_ref()?;
         let Evidence {
             needs,
@@ -73,6 +76,9 @@ impl Hunt {
             .count() as u64;
         let calls = covered.calls + covered.states;
         let ordeal = match needs {
+            Ordeal::Strike if has == 0 && covered.strikes.values().any(|it| *it > 0) => {
+                "a strike at a server that has clients"
+            }
             Ordeal::Strike => "a strike",
             Ordeal::CrashState => "a crash state",
             Ordeal::Run => "with faults ruled out, a run",
@@ -82,28 +88,41 @@ impl Hunt {
         } else {
             ""
         };
-        Some([
-            (
-                all > 0 && 2 * judged >= all,
-                format!("a verdict on half of the clusters (has {judged} of {all})"),
-            ),
-            (
-                calls >= CALLS,
-                format!("{CALLS} calls or crash states (has {})", grouped(calls)),
-            ),
-            (has > 0, format!("{ordeal}{place} (has {})", grouped(has))),
-        ])
+        let mut goals = Account::default();
+        goals.goal(
+            "a verdict on half of the clusters",
+            all > 0 && 2 * judged >= all,
+            format!("has {judged} of {all}"),
+        );
+        for (goal, least, has) in [
+            (format!("{CALLS} calls or crash states"), CALLS, calls),
+            (format!("{ordeal}{place}"), 1, has),
+        ] {
+            goals.goal(&goal, has >= least, format!("has {}", grouped(has)));
+        }
+        Some(goals)
+    }
+
+    /// Returns all that the hunt was asked for.
+    pub(super) fn asked(&self) -> Account {
+        let mut all = self.goals().unwrap_or_default();
+        self.covered.iter().for_each(|it| all.add(&it.account));
+        all
     }
 
     /// Returns what the hunt lacks for a pass.
     pub fn lacks(&self) -> Vec<String> {
-        let all = self.demands().into_iter().flatten();
-        all.filter(|it| !it.0).map(|it| it.1).collect()
+        let asked = self.asked();
+        let (goals, others): (Vec<_>, Vec<_>) = asked.open().partition(|it| it.sort == Sort::Goal);
+        let goals = goals.iter().map(ToString::to_string);
+        goals.chain(by_reason(others.into_iter())).collect()
     }
 
-    /// Returns the demands that the hunt has met.
+    /// Returns the goals that the hunt has met.
     pub(super) fn meets(&self) -> Vec<String> {
-        let all = self.demands().into_iter().flatten();
-        all.filter(|it| it.0).map(|it| it.1).collect()
+        let asked = self.asked();
+        let met =
+            (asked.entries().iter()).filter(|it| it.sort == Sort::Goal && it.state == State::Done);
+        met.map(ToString::to_string).collect()
     }
 }

@@ -126,6 +126,24 @@ pub(super) const CODES: &[Code] = &[
     ),
     of(
         RUN,
+        reports::account::OPEN,
+        "a workload, a check or a named fault was asked for, and nothing shows that it happened",
+        "the message and account.json have the reason for each; remove that, or do not ask for it",
+    ),
+    of(
+        RUN,
+        "durability/excused",
+        "no node shows an acknowledged write, and a fault has damaged the files of each node that was asked",
+        "run it again without the faults that damage files, or keep them away from most nodes",
+    ),
+    of(
+        RUN,
+        "only-companions",
+        "a warning: the faults struck only services without clients. A hunt does not count such strikes",
+        "run for longer, or aim a fault at a member: kill@n1",
+    ),
+    of(
+        RUN,
         "excuse/unverified-fault",
         "a node failed in a way that a fault allows, but no probe saw that this fault took effect",
         "see in faults.jsonl why the fault was not verified, and run it again",

@@ -445,6 +445,10 @@ pub(super) const GROUPS: [Group; 16] = [
                 "one_power_loss",
                 "Whether one node at a time may lose power in episodes, although `without` names `lose-unsynced`.",
             ),
+            (
+                "failover",
+                "`false` if no other node ever takes over from a leader, or if there is none. `hunt --replication` then needs no change of leader.",
+            ),
             ("only", "The only kinds of fault."),
             ("with", "Kinds of fault besides the usual ones."),
             (

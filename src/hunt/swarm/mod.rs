@@ -29,7 +29,7 @@ use crate::{
 };
 
 /// The origin of every value that a hunt sets.
-pub(super) const HUNT: Origin = Origin::Flag("schism hunt");
+pub(super) const HUNT: Origin = Origin::HUNT;
 /// The setting that names the workload.
 const WORKLOAD: &str = "workload";
 /// The name under which the deck counts setups.
@@ -116,6 +116,8 @@ pub(super) struct Plan {
     pub(super) options: Vec<String>,
     /// For crash states, the name under which the hunt remembers that it has tried them all.
     pub(super) crashes: Option<String>,
+    /// Whether its leader should change in episodes.
+    pub(super) fails_over: bool,
     manner: Manner,
 }
 
@@ -138,6 +140,7 @@ impl Plan {
             nodes,
             setup: String::new(),
             what,
+            fails_over: true,
             options: Vec::new(),
             crashes: crashes.then(String::new),
             manner: if crashes {
@@ -162,6 +165,7 @@ impl Plan {
             nodes,
             setup: "1".to_owned(),
             what: String::new(),
+            fails_over: true,
             options: Vec::new(),
             crashes: crashes.then(String::new),
             manner: if crashes {
@@ -441,6 +445,10 @@ impl Swarm {
             setup: drawn,
             options,
             crashes,
+            // An adapter may merely not say who leads.
+            fails_over: setup
+                .failover
+                .unwrap_or(abilities.leader || self.target.kind == TargetKind::Adapter),
             manner,
         })
     }

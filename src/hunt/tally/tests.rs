@@ -2,6 +2,7 @@
 
 use checkers::health::NO_RECOVERY;
 use reports::{
+    account::{Sort, State},
     across::Fingerprint,
     hunt::{Bug, Covered, Evidence, Hunt, Map, Ordeal},
 };
@@ -276,5 +277,57 @@ fn experiments_make_a_finding_known_only_if_it_had_the_accepted_conditions() {
         tally.describe(&tally.record.hunt.bugs[0].id.clone(), &known);
         tally.regroup();
         assert_eq!(tally.conclude(), exit);
+    }
+}
+
+#[test]
+fn what_the_user_named_must_happen_in_a_cluster_with_a_verdict() {
+    let mut tally = tally(Ordeal::Strike, 1);
+    let covered = tally.record.hunt.covered.as_mut().unwrap();
+    covered.account.ask(Sort::Fault, "pause", true);
+    for (verdict, state, exit) in [
+        (Ending::Pass, State::Untried, Exit::Pass),
+        (Ending::Unknown, State::Missed, Exit::Unknown),
+        (Ending::Pass, State::Untried, Exit::Unknown),
+        (Ending::Unknown, State::Done, Exit::Unknown),
+        (Ending::Pass, State::Done, Exit::Pass),
+    ] {
+        let mut outcome = run(verdict, 500, 3);
+        outcome.account.report(Sort::Fault, "pause", state, "");
+        assert_eq!(tally.after(1, &outcome), exit, "{verdict:?} {state:?}");
+    }
+}
+
+#[test]
+fn strikes_on_companions_alone_are_no_evidence() {
+    for (of_companions, exit) in [(3, Exit::Unknown), (2, Exit::Pass)] {
+        let outcome = Outcome {
+            of_companions,
+            ..run(Ending::Pass, 500, 3)
+        };
+        assert_eq!(tally(Ordeal::Strike, 1).after(1, &outcome), exit);
+    }
+}
+
+#[test]
+fn replication_needs_episodes_and_a_change_of_leader_if_the_system_has_failover() {
+    let layers = crate::config::Layers::defaults();
+    let asked = crate::hunt::account::asked(&layers.config().unwrap(), &layers, true);
+    for (episodes, changes, fails_over, exit) in [
+        (true, 0, true, Exit::Unknown),
+        (true, 1, true, Exit::Pass),
+        (true, 0, false, Exit::Pass),
+        (false, 0, false, Exit::Unknown),
+    ] {
+        let (mut tally, mut plan) = (tally(Ordeal::Strike, 3), Plan::example(3, false));
+        tally.record.hunt.covered.as_mut().unwrap().account = asked.clone();
+        let mut outcome = run(Ending::Pass, 500, 3);
+        outcome
+            .story
+            .episodes
+            .extend(episodes.then(|| ("plain".to_owned(), 1)));
+        (outcome.story.changes, plan.fails_over) = (changes, fails_over);
+        tally.add(&plan, 0.0, &outcome, Vec::new());
+        assert_eq!(tally.conclude(), exit, "{episodes} {changes} {fails_over}");
     }
 }

@@ -5,6 +5,7 @@
   weight: 6
 - nodes: [3]
   options: { topology: [cluster], streams: [false, true] }
+  failover: false
 # `FAILOVER` loses nothing.
 - nodes: [3]
   options: { topology: [sentinel] }

@@ -82,6 +82,8 @@ def sync(file):
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
+        if self.path == "/leads":
+            return self.answer(json.dumps({"value": nodes[0].startswith(f"{address}:")}))
         self.answer(json.dumps({"value": values.get(self.path)}))
 
     def do_PUT(self):

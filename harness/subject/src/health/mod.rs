@@ -251,7 +251,7 @@ pub enum Remark {
         /// The time at which that fault began.
         since: Nanos,
     },
-    /// A step of a written story was not taken.
+    /// A step of a written story was not taken. Only runs without an account have this.
     Untold {
         /// The step, and the reason.
         why: String,
@@ -329,7 +329,13 @@ pub struct Health {
     hidden: Vec<Hidden>,
     only_main_process: bool,
     untold: Option<String>,
-    companions: Vec<String>,
+    /// The nodes that serve no clients.
+    pub companions: Vec<String>,
+    /// What the run was asked for.
+    pub(crate) account: Option<reports::account::Account>,
+    /// Gets the account when the checks have closed it. Copies share it.
+    #[doc(hidden)]
+    pub closed: std::sync::Arc<std::sync::OnceLock<reports::account::Account>>,
     /// The digests before the last ones.
     earlier: Vec<Digests>,
     warnings: Vec<Cause>,
@@ -341,6 +347,7 @@ impl Health {
     pub fn read(dir: &Path) -> Result<Self, Failure> {
         let path = dir.join(HEALTH);
         let mut health = Self::from_iter(record::lines::<Entry>(&path)?);
+        health.account = crate::account::read(dir)?;
         for remark in record::lines(&path)? {
             match remark {
                 Remark::Refusing => health.is_refusing = true,
@@ -370,6 +377,11 @@ impl Health {
 
     fn hidden(&self, ended: &Ended) -> Option<&Hidden> {
         self.hidden.iter().find(|it| it.exit == ended.exit)
+    }
+
+    /// Returns why the nodes gave no digests in the end.
+    pub(crate) fn digest_error(&self) -> Option<&str> {
+        self.digests.as_ref()?.error.as_deref()
     }
 
     fn was_retried(&self, ended: &Ended) -> bool {

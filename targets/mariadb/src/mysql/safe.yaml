@@ -7,7 +7,8 @@
   options: { isolation: [read-committed], writes: [upsert] }
   workloads: [list-append, rw-register, predicates, counter, set-full, queue]
 - nodes: [3]
-  options: { isolation: [serializable], replication: [group, semi-synchronous] }
+  options: { isolation: [serializable], replication: [group] }
+  weight: 0.5
 # What applications vary.
 - nodes: [1]
   options:
@@ -21,3 +22,8 @@
     upsert: [usual, on-conflict, ignore, merge]
   workloads: [predicates, list-append]
   weight: 4
+# Outside a group, nothing promotes a replica.
+- nodes: [3]
+  options: { isolation: [serializable], replication: [semi-synchronous] }
+  failover: false
+  weight: 0.5

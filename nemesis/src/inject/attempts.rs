@@ -1,0 +1,62 @@
+//! Remembers what each injection was meant to be, which the record of its steps does not say.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, MutexGuard, PoisonError},
+};
+
+use history::fault::FaultId;
+use rand::{SeedableRng as _, seq::IndexedRandom as _};
+use rand_pcg::Pcg64;
+
+use super::Injector;
+use crate::FaultSpec;
+
+/// The circumstances of an injection.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Attempt {
+    /// The target that was drawn from the fault's own list, such as `leader`.
+    pub aim: Option<String>,
+    /// Whether other faults were in force, so that they may have been in its way.
+    pub was_crowded: bool,
+    /// Whether the run ended before the injection did.
+    pub was_cut_short: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Attempts(Mutex<BTreeMap<FaultId, Attempt>>);
+
+impl Attempts {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<FaultId, Attempt>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Injector {
+    /// Returns the circumstances of each injection so far.
+    pub fn attempts(&self) -> BTreeMap<FaultId, Attempt> {
+        self.attempts.lock().clone()
+    }
+
+    /// Notes the circumstances of `inject`.
+    pub(super) fn attempting<T>(
+        &self,
+        (fault, spec, seed): (FaultId, &FaultSpec, u64),
+        inject: impl FnOnce() -> T,
+    ) -> T {
+        let is_crowded = || self.registry.active().iter().any(|it| *it != fault);
+        let mut attempt = Attempt {
+            // This is the first random choice of every plan.
+            aim: spec.aims().choose(&mut Pcg64::seed_from_u64(seed)).cloned(),
+            was_crowded: is_crowded(),
+            was_cut_short: true,
+        };
+        self.attempts.lock().insert(fault, attempt.clone());
+        let outcome = inject();
+        attempt.was_crowded |= is_crowded();
+        attempt.was_cut_short = self.registry.closed();
+        self.attempts.lock().insert(fault, attempt);
+        outcome
+    }
+}
