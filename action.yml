@@ -41,7 +41,7 @@ runs:
         echo "build=schism-$(uname -m)-${hash%% *}" >>"$GITHUB_OUTPUT"
     - id: cache
       if: steps.download.outputs.build != ''
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@v5
       with:
         path: ${{ runner.temp }}/schism
         key: ${{ steps.download.outputs.build }}
@@ -51,7 +51,7 @@ runs:
       run: cargo install --locked --features all --path "$GITHUB_ACTION_PATH" --root "$RUNNER_TEMP/schism"
     # The build is saved now, because schism may fail the job.
     - if: steps.download.outputs.build != '' && steps.cache.outputs.cache-hit != 'true'
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@v5
       with:
         path: ${{ runner.temp }}/schism
         key: ${{ steps.download.outputs.build }}
@@ -63,6 +63,7 @@ runs:
       # xargs splits ARGS into words as a shell would, but executes no commands that ARGS may contain.
       run: |
         mapfile -d '' words < <(xargs printf '%s\0' <<<"$ARGS")
+        wait $! || { echo "::error::the input args has a quote that is not closed on its line"; exit 2; }
         case ${ROOT:-false} in
           true) exec bash "$GITHUB_ACTION_PATH/packaging/as-root.bash" schism "${words[@]}" ;;
           false) exec schism "${words[@]}" ;;

@@ -8,11 +8,13 @@ on:
 permissions:
   contents: read
 jobs:
+  gate:
+    uses: ./.github/workflows/gate.yml
   packages:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - name: compare the tag with the version
         if: github.event_name == 'push'
         run: |
@@ -36,7 +38,7 @@ jobs:
           cd "$RUNNER_TEMP"
           cmp /usr/bin/schism unpacked/bin/schism
           /usr/bin/schism demo
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: packages
           if-no-files-found: error
@@ -47,13 +49,13 @@ jobs:
             target/packages/SHA256SUMS
   publish:
     if: github.event_name == 'push'
-    needs: packages
+    needs: [gate, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with: { name: packages, path: packages }
       - name: publish
         env:

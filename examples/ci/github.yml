@@ -22,9 +22,9 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 350
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - name: restore the last build of schism
-        uses: actions/cache/restore@v4
+        uses: actions/cache/restore@v5
         with:
           path: ${{ runner.temp }}/schism
           key: schism-mydb-program-${{ github.run_id }}-${{ github.run_attempt }}
@@ -41,7 +41,7 @@ jobs:
           if [ -e "$RUNNER_TEMP/schism/new" ]; then echo built=true >>"$GITHUB_OUTPUT"; fi
       - name: keep the build of schism
         if: ${{ steps.program.outputs.built == 'true' }}
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v5
         with:
           path: ${{ runner.temp }}/schism
           key: schism-mydb-program-${{ github.run_id }}-${{ github.run_attempt }}
@@ -59,7 +59,7 @@ jobs:
           echo "::error::this step of the workflow does not build or start the database yet"
           exit 1
       - name: restore the memory of earlier hunts
-        uses: actions/cache/restore@v4
+        uses: actions/cache/restore@v5
         with:
           path: ${{ env.FOLDER }}/runs/hunts
           key: schism-mydb-memory-${{ github.run_id }}-${{ github.run_attempt }}
@@ -85,13 +85,13 @@ jobs:
         run: find . -path './runs/*/hunt/*' -name bug.md -exec head -c 60000 {} \; >>"$GITHUB_STEP_SUMMARY"
       - name: keep the memory for the next night
         if: ${{ always() && steps.hunt.outcome != 'skipped' }}
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v5
         with:
           path: ${{ env.FOLDER }}/runs/hunts
           key: schism-mydb-memory-${{ github.run_id }}-${{ github.run_attempt }}
       - name: upload the reports
         if: ${{ always() && steps.database.outcome == 'success' }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: schism-mydb-${{ github.run_attempt }}
           retention-days: 30

@@ -60,6 +60,13 @@ fn a_tag_is_downloaded_and_gets_the_users_arguments() {
     assert!(job.path("work").join(folder).is_dir());
     assert_eq!(job.context["steps.schism.outputs.verdict"], "unknown");
     assert_eq!(builds(&shell), "");
+    let job = act(
+        &shell,
+        Job::here(shell.path(), 2),
+        "v1",
+        "--version 'and more",
+    );
+    job.ran("schism").code(2);
 }
 
 #[test]

@@ -274,11 +274,11 @@ impl Job {
         let get = |name: &str| with.get(name).map_or("", String::as_str);
         let (key, path) = (get("key"), get("path"));
         match action {
-            "actions/checkout@v4" => "git clone --quiet ~/origin .".to_owned(),
-            "actions/cache/save@v4" => {
+            "actions/checkout@v5" => "git clone --quiet ~/origin .".to_owned(),
+            "actions/cache/save@v5" => {
                 format!("mkdir ~/cache/{key}; tar -C '{path}' -c . | tar -C ~/cache/{key} -x")
             }
-            "actions/cache/restore@v4" => {
+            "actions/cache/restore@v5" => {
                 let entries = fs::read_dir(self.home.join("cache"))
                     .expect("the cache")
                     .flatten();
@@ -291,7 +291,7 @@ impl Job {
                     format!("mkdir -p '{path}'; tar -C ~/cache/{found} -c . | tar -C '{path}' -x; echo cache-hit={hit} >>\"$GITHUB_OUTPUT\"")
                 })
             }
-            "actions/upload-artifact@v4" => {
+            "actions/upload-artifact@v6" => {
                 let lines = path.lines().map(|line| match line.strip_prefix('!') {
                     Some(out) => format!(
                         "rm -f ../artifacts/*/{}\n",

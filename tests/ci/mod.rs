@@ -8,6 +8,7 @@ mod events;
 mod exits;
 mod github;
 mod job;
+mod parts;
 use crate::support::schemas;
 mod screens;
 mod workflow;
