@@ -11,7 +11,10 @@ use adapter::{
 use control::{Cluster, Node, System};
 use history::{Key, Outcome};
 use nemesis::Time;
-use reports::escape::inert;
+use reports::{
+    account::{Sort, State},
+    escape::inert,
+};
 use serde_json::{Value, json};
 use subject::exit::{Exit, Failure};
 
@@ -141,6 +144,9 @@ fn test_server(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Fail
         ),
     );
     let (entry, mut config, mut layers) = configured(&args.file, args.lab.as_deref(), &set)?;
+    if !layers.is_set("run.op_timeout") {
+        config.run.op_timeout = op_timeout(args)?;
+    }
     let (asked, ui) = (
         args.workload.as_deref().map(workload).transpose()?,
         Ui::new(terminal, Progress::None, Loudness::Usual, false),
@@ -151,31 +157,54 @@ fn test_server(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Fail
         keep_logs(&nodes.cluster, &**nodes.service.system(), terminal);
         Ok(())
     };
-    let Audition {
-        unserved: mut all,
-        crashes,
-    } = audition(&config, &nodes, &mut keep, &ui)?;
-    all.retain(|name, _| asked.is_none_or(|it| it.name == *name) && !crashes.contains_key(name));
-    let served = all.values().filter(|it| it.is_none()).count();
-    let checks = all.iter().map(|(name, why)| Checked {
-        name,
-        mark: if why.is_some() {
-            Mark::Skipped
-        } else {
-            Mark::Good
-        },
-        saw: why
-            .as_ref()
-            .map_or("served".to_owned(), |why| format!("left out: {why}")),
-        fix: String::new(),
+    let mut all = nodes.service.workloads();
+    if let Some(asked) = asked.filter(|it| !all.contains(&it.name)) {
+        return Err(unserved(&*read_adapter(&args.file)?, asked, &all));
+    }
+    let Audition { workloads, crashes } = audition(&config, &nodes, &mut keep, &ui)?;
+    all.retain(|name| asked.is_none_or(|it| it.name == *name) && !crashes.contains_key(name));
+    all.sort_unstable();
+    let entries = all
+        .iter()
+        .filter_map(|name| Some((*name, workloads.get(Sort::Workload, name)?)));
+    let served = entries
+        .clone()
+        .filter(|it| it.1.state == State::Done)
+        .count();
+    let exit = match entries.clone().any(|it| it.1.is_open()) {
+        _ if served == 0 || !crashes.is_empty() => Exit::Fail,
+        true => Exit::Unknown,
+        false => Exit::Pass,
+    };
+    let checks = entries.map(|(name, it)| {
+        let (mark, before, fix) = match it.state {
+            State::Done => (Mark::Good, "", ""),
+            State::Untried => (Mark::Skipped, "left out: ", ""),
+            _ => (
+                Mark::Advice,
+                "",
+                "see whether the server hangs, or raise --op-timeout",
+            ),
+        };
+        Checked {
+            name,
+            mark,
+            saw: format!("{before}{}", it.why),
+            fix: fix.to_owned(),
+        }
     });
     let checks = checks.chain(crashes.iter().map(|(name, how)| crashed(name, how)));
-    let passed = served > 0 && crashes.is_empty();
+    let passed = exit == Exit::Pass;
     terminal.print(&match args.json {
         true => format!("{}\n", json!({ "adapter": entry.name, "passed": passed, "checks": Vec::from_iter(checks.map(|it| as_json(it.name, &it))) })),
         false => format!("{}\n{} serves {served} of {} workloads\n", String::from_iter(checks.map(|it| line(&it, 12))), entry.name, all.len() + crashes.len()),
     });
-    Ok(if passed { Exit::Pass } else { Exit::Fail })
+    Ok(exit)
+}
+
+fn op_timeout(args: &AdapterTestArgs) -> Result<Time, Failure> {
+    let time = args.op_timeout.parse();
+    time.map_err(|e| Failure::usage(format!("--op-timeout: {e}")))
 }
 
 fn crashed(name: &'static str, how: &str) -> Checked {
@@ -194,10 +223,7 @@ fn check(
     lab: Option<(&Cluster, &Arc<dyn System>, &Lookout)>,
     terminal: &Terminal,
 ) -> Result<Exit, Failure> {
-    let deadline: Time = args
-        .op_timeout
-        .parse()
-        .map_err(|e| Failure::usage(format!("--op-timeout: {e}")))?;
+    let deadline = op_timeout(args)?;
     let at = address(args.at.as_deref())?;
     let complaints = tempfile::tempdir().map_err(|e| {
         Failure::infrastructure(format!("cannot create a temporary directory: {e}"))

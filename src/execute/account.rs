@@ -4,7 +4,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use history::fault::{FaultId, FaultSpan, NOT_INJECTED};
 use kit::Service;
@@ -35,6 +35,9 @@ pub(crate) fn asked(config: &Config, layers: &Layers) -> Account {
         for track in &config.faults.0 {
             for (name, _) in aimed(&track.fault) {
                 account.ask(Sort::Fault, &name, is_named && !track.optional);
+            }
+            for chore in chores(&track.fault) {
+                account.ask(Sort::Fault, &of_chore(chore), is_named);
             }
         }
         return account;
@@ -155,6 +158,18 @@ fn aimed(fault: &FaultSpec) -> Vec<(String, Option<String>)> {
     }
 }
 
+/// Returns the chores that a fault names.
+fn chores(fault: &FaultSpec) -> &[String] {
+    match fault {
+        FaultSpec::Maintenance(it) => &it.chore,
+        _ => &[],
+    }
+}
+
+fn of_chore(name: &str) -> String {
+    format!("maintenance {name}")
+}
+
 /// What the nemesis has done.
 struct Happened<'a> {
     faults: &'a [FaultSpan],
@@ -178,6 +193,14 @@ impl Happened<'_> {
                 let (state, why) = self.of_fault(&config.schedule, fault, aim.as_deref());
                 account.report(Sort::Fault, &name, state, why);
             }
+        }
+        let named = config.faults.0.iter().flat_map(|it| chores(&it.fault));
+        let drawn = self.attempts.values().flat_map(|it| &it.chores);
+        for chore in BTreeSet::from_iter(named.chain(drawn)) {
+            let (state, why) = self.of_drawn(&config.schedule, |it| {
+                self.attempt(it).chores.contains(chore)
+            });
+            account.report(Sort::Fault, &of_chore(chore), state, why);
         }
     }
 
@@ -213,21 +236,32 @@ impl Happened<'_> {
                 "a drawn story chooses its own nodes".to_owned(),
             );
         }
-        let attempt = |it: &FaultSpan| self.attempts.get(&it.id).cloned().unwrap_or_default();
-        let is_own = |it: &&FaultSpan| {
-            let drawn = attempt(it).aim;
+        self.of_drawn(schedule, |it| {
+            let drawn = self.attempt(it).aim;
             // A search sets its trap where the aim says, and strikes there.
             let is_there = schedule.search().is_some() && drawn.as_deref() == Some("there");
             it.kind == fault.kind().word() && (aim.is_none() || is_there || drawn.as_deref() == aim)
-        };
-        let own = self.faults.iter().filter(is_own);
+        })
+    }
+
+    fn attempt(&self, fault: &FaultSpan) -> Attempt {
+        self.attempts.get(&fault.id).cloned().unwrap_or_default()
+    }
+
+    /// Of the faults that were drawn for an entry, one must take effect.
+    fn of_drawn(
+        &self,
+        schedule: &Schedule,
+        is_own: impl Fn(&FaultSpan) -> bool,
+    ) -> (State, String) {
+        let own = self.faults.iter().filter(|it| is_own(it));
         let (hit, mut vain): (Vec<_>, Vec<_>) = own.partition(|it| it.took_effect());
         if !hit.is_empty() {
             return (State::Done, verified(&hit));
         }
-        vain.retain(|it| !it.was_not_reached() && !attempt(it).was_cut_short);
+        vain.retain(|it| !it.was_not_reached() && !self.attempt(it).was_cut_short);
         // The links of an episode are no faults of the injector, and are hardly ever whole.
-        let is_alone = |it: &&&FaultSpan| !attempt(it).was_crowded && !schedule.has_episodes();
+        let is_alone = |it: &&&FaultSpan| !self.attempt(it).was_crowded && !schedule.has_episodes();
         match (
             vain.iter().find(is_alone).or(vain.get(CROWDED - 1)),
             vain.first(),

@@ -1,10 +1,15 @@
 //! Finds out which workloads of a built-in client an adapter's server can serve. It may speak only a part of the protocol.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
 
 use generator::Seed;
 use kit::Service;
-use runner::{Counters, StopToken};
+use reports::account::{Account, Sort, State};
+use runner::{Counters, Snapshot, StopToken};
 use subject::{Listener, clients::Setup, exit::Failure};
 
 use super::{
@@ -26,8 +31,8 @@ const FAILURES: u64 = 5;
 /// What the workloads have shown.
 #[derive(Default)]
 pub(crate) struct Audition {
-    /// For each workload, the reason why it is not served. A crash is no such reason.
-    pub(crate) unserved: BTreeMap<&'static str, Option<String>>,
+    /// Each workload is done if it is served or crashes the server, untried if it is refused, and missed if it gets no answer.
+    pub(crate) workloads: Account,
     /// The crashes in words, each with its workload.
     pub(crate) crashes: BTreeMap<&'static str, String>,
 }
@@ -50,6 +55,9 @@ pub(crate) fn audition(
         .expect("an adapter with a client has a space");
     system.install(cluster)?;
     let (mut all, mut needs_start, names) = (Audition::default(), true, nodes.service.workloads());
+    for name in &names {
+        all.workloads.ask(Sort::Workload, name, true);
+    }
     let tried = names.iter().enumerate().try_for_each(|(number, &name)| {
         if needs_start {
             start_anew(cluster, &**system)?;
@@ -60,14 +68,15 @@ pub(crate) fn audition(
             .called(&format!("{}_{number}", space.name))
             .service()?;
         let lookout = Lookout::new(config, &nodes.service, cluster, ui)?;
-        let why = unserved(config, name, &service, &lookout.watch);
+        let tried = try_out(config, name, &service, &lookout.watch);
         if let Err(e) = service.system().stop(cluster)
             && nodes.space.is_some()
         {
             ui.warn(&e.to_string());
         }
-        let mut why =
-            why?.map(|it| reports::escape::inert(it.lines().next().unwrap_or_default(), 300));
+        let (state, why) = tried?;
+        let why = reports::escape::inert(why.lines().next().unwrap_or_default(), 300);
+        all.workloads.report(Sort::Workload, name, state, why);
         needs_start = lookout.look()?;
         if number + 1 == names.len() {
             lookout.watch.last_stop();
@@ -75,45 +84,49 @@ pub(crate) fn audition(
         if let Some(crash) = lookout.crash()? {
             keep(name, &lookout)?;
             all.crashes.insert(name, crash);
-            why = None;
+            all.workloads
+                .report(Sort::Workload, name, State::Done, "crashed");
         }
-        all.unserved.insert(name, why);
         Ok(())
     });
     let stopped = system.stop(cluster);
     tried.and_then(|()| Ok(stopped.map(|()| all)?))
 }
 
-/// Leaves out the workloads that the server cannot serve, and names them.
+/// Returns the workloads that the server serves, and the account of the others.
 pub(super) fn served(
     config: &Config,
     nodes: &Provisioned,
     keep: &mut Keep<'_>,
     ui: &Ui,
-) -> Result<Vec<String>, Failure> {
+) -> Result<(Vec<String>, Account), Failure> {
     let (system, mut served) = (registry::name_of(&config.target.adapter), Vec::new());
-    for (name, why) in audition(config, nodes, keep, ui)?.unserved {
-        match why {
-            Some(why) => ui.warn(&format!(
-                "the workload {name} is left out, because {system} cannot serve it: {why}"
-            )),
-            None => served.push(name.to_owned()),
+    let mut others = Account::default();
+    for it in audition(config, nodes, keep, ui)?.workloads.entries() {
+        if it.state == State::Done {
+            served.push(it.name.clone());
+        } else {
+            ui.warn(&format!(
+                "the workload {} is left out, because {system} cannot serve it: {}",
+                it.name, it.why
+            ));
+            others.report(it.sort, &it.name, it.state, &it.why);
         }
     }
     match served.is_empty() {
         true => Err(Failure::usage(format!(
             "{system} serves no workload of its client"
         ))),
-        false => Ok(served),
+        false => Ok((served, others)),
     }
 }
 
-fn unserved(
+fn try_out(
     config: &Config,
     name: &'static str,
     service: &Service,
     watch: &Watch,
-) -> Result<Option<String>, Failure> {
+) -> Result<(State, String), Failure> {
     let subject = subject::named(name)?;
     let (driven, settings) = subject
         .workload
@@ -161,28 +174,65 @@ fn unserved(
         }
         Ok::<_, Failure>(clients.close().await?)
     })?;
-    if let Err(failure) = prepared {
-        return Ok(Some(failure.message));
-    }
-    let (seen, mut calls) = (counters.snapshot(), BTreeMap::<_, (u64, u64)>::new());
+    Ok(match prepared {
+        Err(failure) => (State::Untried, failure.message),
+        Ok(_) => judge(&counters.snapshot()),
+    })
+}
+
+/// A workload is served if each kind of its calls succeeds. A refusal says that it is not. Silence may be a bug, and says nothing.
+fn judge(seen: &Snapshot) -> (State, String) {
+    let mut calls = BTreeMap::<_, (u64, u64)>::new();
     for ((call, _), outcomes) in &seen.by {
         let sum = calls.entry(call).or_default();
         *sum = (sum.0 + outcomes.ok, sum.1 + outcomes.total());
     }
+    let failing = |least: u64, most: u64| {
+        let mut all = calls.iter();
+        all.find_map(|(call, (ok, all))| (*ok == 0 && (least..=most).contains(all)).then_some(call))
+    };
+    let timeouts = seen.errors.get(runner::TIMEOUT).map_or(0, |it| it.count);
+    // The end of the try cuts the last call of each client short.
+    let clients = BTreeSet::from_iter(seen.by.keys().map(|it| it.1)).len() as u64;
+    if let Some(call) = failing(1, timeouts + clients).filter(|_| timeouts > 0) {
+        return (State::Missed, format!("no {call} was answered in time"));
+    }
     // A refusal that belongs to the workload, such as that of a compare-and-set, has no words of the server.
-    let error = seen
-        .errors
-        .values()
-        .filter(|it| !it.example.is_empty())
-        .max_by_key(|it| it.count);
-    let failing = calls
-        .into_iter()
-        .find(|(_, (ok, all))| *ok == 0 && (*all >= FAILURES || seen.outcomes.ok == 0));
-    Ok(match failing.zip(error) {
-        Some(((call, _), error)) => Some(format!(
-            "no {call} succeeded; the server said: {}",
-            error.example
-        )),
-        None => (seen.outcomes.ok == 0).then(|| "no call succeeded".to_owned()),
-    })
+    let errors = seen.errors.values().filter(|it| !it.example.is_empty());
+    let least = if seen.outcomes.ok == 0 { 1 } else { FAILURES };
+    match failing(least, u64::MAX).zip(errors.max_by_key(|it| it.count)) {
+        Some((call, error)) => (
+            State::Untried,
+            format!("no {call} succeeded; the server said: {}", error.example),
+        ),
+        None if seen.outcomes.ok == 0 => (State::Missed, "no call succeeded".to_owned()),
+        None => (State::Done, "served".to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use runner::{ErrorCount, Outcomes};
+
+    use super::*;
+
+    #[test]
+    fn a_kind_of_call_that_never_succeeds_is_refused_or_unanswered() {
+        for (ok, fail, (class, example), state) in [
+            (0, 3, (runner::TIMEOUT, ""), State::Missed),
+            (9, 3, (runner::TIMEOUT, ""), State::Done),
+            (0, 9, ("refused", "unknown command"), State::Untried),
+            (0, 9, ("mismatch", ""), State::Done),
+        ] {
+            let mut seen = Snapshot::default();
+            seen.outcomes.ok = 50;
+            seen.by.insert(("write", None), seen.outcomes);
+            seen.by
+                .insert(("other", None), Outcomes { ok, fail, info: 0 });
+            let (count, example) = (fail, example.to_owned());
+            seen.errors
+                .insert(class.to_owned(), ErrorCount { count, example });
+            assert_eq!(judge(&seen).0, state, "{ok} {class}");
+        }
+    }
 }

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use control::Node;
 use kit::Service;
 use nemesis::{Faults, Kind, preflight};
+use reports::account::Account;
 use serde::{Deserialize, Serialize};
 use subject::exit::Failure;
 
@@ -34,6 +35,8 @@ pub(crate) struct Survey {
     pub(crate) refused: BTreeMap<Kind, String>,
     /// What the system can do.
     pub(crate) abilities: Abilities,
+    /// The workloads of a borrowed client that the server does not serve.
+    pub(crate) unserved: Account,
     /// The runs that record a crash while a workload was tried out.
     pub(crate) crashed: Vec<String>,
 }
@@ -135,9 +138,12 @@ pub(crate) fn survey(mut order: Order, terminal: &Terminal) -> Result<Survey, Fa
         faults,
         refused,
         crashed,
+        unserved: Account::default(),
         abilities: Abilities::of(&service, cluster.nodes()),
     };
-    survey.abilities.workloads = served.unwrap_or(survey.abilities.workloads);
+    if let Some(tried) = served {
+        (survey.abilities.workloads, survey.unserved) = tried;
+    }
     // The system must end before its nodes are removed.
     drop(service);
     drop(held);

@@ -132,8 +132,9 @@ pub(crate) fn set_script(layers: &mut Layers, lines: &[Line]) -> Result<(), Fail
     layers.set("schedule", schedule, RECORD)
 }
 
-/// Makes the schedule a story with these steps.
+/// Makes the schedule a story with these steps. They were recorded, and another cluster may elect other leaders, so none is demanded.
 pub(crate) fn set_story(layers: &mut Layers, steps: &[Step]) -> Result<(), Failure> {
+    layers.set("run.optional_steps", true.into(), RECORD)?;
     let steps = Value::from_iter(steps.iter().map(Step::to_string));
     layers.set(
         "schedule",

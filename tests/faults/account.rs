@@ -90,7 +90,10 @@ mod nightly {
         let config = "cluster: { lab: 1 }, faults: [pause, maintenance], schedule: one-at-a-time, run: { time: 8s, rate: 50/s }";
         assert_eq!(
             missed(&shell, config),
-            (Some(3), vec!["maintenance".to_owned()])
+            (
+                Some(3),
+                vec!["maintenance".to_owned(), "maintenance idle".to_owned()]
+            )
         );
     }
 }

@@ -2,7 +2,7 @@ target: { adapter: etcd, version: 3.7.5, settings: { snapshot-count: "1" } }
 cluster: { lab: 3 }
 workload: set
 repeat: 9  # seen in 1 of 2
-run: { concurrency: 32n, op_timeout: 2s, fail_fast: true }
+run: { concurrency: 32n, op_timeout: 2s, fail_fast: true, optional_steps: true }
 schedule:
   # A snapshot follows every second entry, and must follow the last one. So the episodes differ by one write.
   story:

@@ -2,7 +2,7 @@ target: { adapter: "../../../examples/adapters/pysyncobj/pysyncobj.yaml", versio
 cluster: { lab: 3 }
 workload: set-full
 repeat: 4  # seen in 4 of 6
-run: { concurrency: 24n, op_timeout: 4s, seed: "0xb12a0a0892a6415e", fail_fast: true }
+run: { concurrency: 24n, op_timeout: 4s, seed: "0xb12a0a0892a6415e", fail_fast: true, optional_steps: true }
 workloads: { set-full: { keys: 1 } }
 schedule:
   story:

@@ -18,6 +18,8 @@ use crate::FaultSpec;
 pub struct Attempt {
     /// The target that was drawn from the fault's own list, such as `leader`.
     pub aim: Option<String>,
+    /// The chores that were drawn.
+    pub chores: Vec<String>,
     /// Whether other faults were in force, so that they may have been in its way.
     pub was_crowded: bool,
     /// Whether the run ended before the injection did.
@@ -28,6 +30,10 @@ pub struct Attempt {
 pub(super) struct Attempts(Mutex<BTreeMap<FaultId, Attempt>>);
 
 impl Attempts {
+    pub(super) fn amend(&self, fault: FaultId, change: impl FnOnce(&mut Attempt)) {
+        self.lock().entry(fault).and_modify(change);
+    }
+
     fn lock(&self) -> MutexGuard<'_, BTreeMap<FaultId, Attempt>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -46,17 +52,20 @@ impl Injector {
         inject: impl FnOnce() -> T,
     ) -> T {
         let is_crowded = || self.registry.active().iter().any(|it| *it != fault);
-        let mut attempt = Attempt {
+        let attempt = Attempt {
             // This is the first random choice of every plan.
             aim: spec.aims().choose(&mut Pcg64::seed_from_u64(seed)).cloned(),
             was_crowded: is_crowded(),
             was_cut_short: true,
+            chores: Vec::new(),
         };
-        self.attempts.lock().insert(fault, attempt.clone());
-        let outcome = inject();
-        attempt.was_crowded |= is_crowded();
-        attempt.was_cut_short = self.registry.closed();
         self.attempts.lock().insert(fault, attempt);
+        let outcome = inject();
+        let (is_crowded, is_over) = (is_crowded(), self.registry.closed());
+        self.attempts.amend(fault, |it| {
+            it.was_crowded |= is_crowded;
+            it.was_cut_short = is_over;
+        });
         outcome
     }
 }

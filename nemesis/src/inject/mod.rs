@@ -343,6 +343,8 @@ impl Injector {
                 return self.not_injected(fault, &none, began, "skipped", &why);
             }
         };
+        self.attempts
+            .amend(fault, |it| it.chores.clone_from(&facts.chores));
         facts.moment = sprung.as_ref().and_then(|(trap, _)| trap.moment());
         // The ledger records the order in a form in which the fault can be repeated exactly.
         let order = match sprung {

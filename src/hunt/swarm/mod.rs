@@ -320,6 +320,13 @@ impl Swarm {
         ground.kinds = Kind::ALL.iter().map(possible).collect();
         let reason = |(kind, why): (&Kind, &String)| (kind.word().to_owned(), why.clone());
         ground.refused = self.survey.refused.iter().map(reason).collect();
+        ground.account = self.survey.unserved.clone();
+        for it in self.survey.unserved.entries() {
+            // The user may have kept it out, by name or with the safe setups.
+            let is_wanted =
+                self.is_free(WORKLOAD) && self.setups.iter().any(|setup| allows(setup, &it.name));
+            ground.account.ask(it.sort, &it.name, is_wanted);
+        }
         let mut evidence = Evidence::default();
         evidence.several_nodes = self.survey.nodes.len() > 1;
         evidence.needs = match self.config.faults.0.is_empty() {
