@@ -74,6 +74,7 @@ pub(super) fn add(covered: &mut Covered, plan: &Plan, outcome: &Outcome) {
     let is_lead = |code: &str| code == EXCUSED || CODES.contains(&code);
     for warning in outcome.warnings.iter().filter(|it| !is_lead(&it.code)) {
         let first = covered.warnings.entry(warning.code.clone());
-        first.or_insert_with(|| warning.text.clone());
+        let alike = outcome.warnings.iter().filter(|it| it.code == warning.code);
+        first.or_insert_with(|| Vec::from_iter(alike.map(|it| it.text.as_str())).join("; "));
     }
 }

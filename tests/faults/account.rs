@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{
-    health::{read, write_adapter},
+    health::{read, wrap, write_adapter},
     root,
 };
 use crate::support::Shell;
@@ -51,6 +51,30 @@ fn a_step_that_did_not_happen_withholds_the_pass_unless_steps_are_optional() {
 
 mod nightly {
     use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and python3"]
+    fn damaged_files_turn_a_total_loss_into_a_doubt_and_not_into_a_pass() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        let shell = Shell::new();
+        write_adapter(&shell, "none");
+        wrap(&shell, "rm -f {data}/journal");
+        for (before, code, why) in [
+            ("", 1, "lost-write"),
+            (
+                "{ at: 1s, inject: corrupt@n1, for: 200ms },",
+                3,
+                "durability/excused",
+            ),
+        ] {
+            let config = format!(
+                "cluster: {{ lab: 1 }}, expect: {{ register: monotonic-writes }}, run: {{ time: 6s, rate: 20/s, settle: 2s }}, \
+                 schedule: {{ script: [{before} {{ at: 5s, inject: kill@n1 }}] }}"
+            );
+            assert_eq!(missed(&shell, &config), (Some(code), Vec::new()));
+            assert!(read(&shell, "verdict.json").contains(&format!("\"{why}\"")));
+        }
+    }
 
     #[test]
     #[ignore = "needs root, sshd, nft and python3"]

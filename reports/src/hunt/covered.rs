@@ -40,7 +40,7 @@ pub struct Covered {
     /// What the user has asked for, and what has become of it in all clusters together.
     #[doc(hidden)]
     pub account: Account,
-    /// The first of each kind of warning of the runs that is no lead, by its code.
+    /// The warnings that are no leads, by their codes. The texts are those of the first run that had the code.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub warnings: BTreeMap<String, String>,
 }
