@@ -76,7 +76,7 @@ impl Hunt {
             .count() as u64;
         let calls = covered.calls + covered.states;
         let ordeal = match needs {
-            Ordeal::Strike if has == 0 && covered.strikes.values().any(|it| *it > 0) => {
+            Ordeal::Strike if covered.warnings.contains_key("only-companions") => {
                 "a strike at a server that has clients"
             }
             Ordeal::Strike => "a strike",
