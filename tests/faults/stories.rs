@@ -60,7 +60,7 @@ fn a_majority_of_etcd_takes_writes_and_a_store_that_needs_all_nodes_fails() {
     let _alone = root::alone(&["/usr/bin/python3", "etcd"]);
     let shell = Shell::new();
     let story =
-        "[calls 2, kill leader n1, write, stop n2, start n1, write, start, cut follower n3, write]";
+        "[calls 2, kill leader n1, write, stop n2, start n1, write, start, cut leader n3, write]";
     tell(&shell, "target: etcd\ncluster: { lab: 3 }", story).code(0);
     write_adapter(&shell, "needs-all");
     tell(
