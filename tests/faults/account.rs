@@ -59,20 +59,17 @@ mod nightly {
         let shell = Shell::new();
         write_adapter(&shell, "none");
         wrap(&shell, "rm -f {data}/journal");
-        for (before, code, why) in [
-            ("", 1, "lost-write"),
-            (
-                "{ at: 1s, inject: corrupt@n1, for: 200ms },",
-                3,
-                "durability/excused",
-            ),
-        ] {
+        let corrupt = "{ at: 1s, inject: corrupt@n1, for: 200ms },";
+        for (before, expected) in [("", "fail"), (corrupt, "unknown")] {
             let config = format!(
                 "cluster: {{ lab: 1 }}, expect: {{ register: monotonic-writes }}, run: {{ time: 6s, rate: 20/s, settle: 2s }}, \
                  schedule: {{ script: [{before} {{ at: 5s, inject: kill@n1 }}] }}"
             );
-            assert_eq!(missed(&shell, &config), (Some(code), Vec::new()));
-            assert!(read(&shell, "verdict.json").contains(&format!("\"{why}\"")));
+            assert!(missed(&shell, &config).1.is_empty());
+            let verdict: Value = serde_json::from_str(&read(&shell, "verdict.json")).expect("JSON");
+            let mut checks = verdict["checks"].as_array().into_iter().flatten();
+            let durability = checks.find(|it| it["name"] == "durability");
+            assert_eq!(durability.expect("the check")["verdict"], expected);
         }
     }
 
