@@ -26,6 +26,9 @@ pub struct Facts {
     /// Whether a power failure tore a write.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub torn: bool,
+    /// Whether a chore got no answer in time. It may still take effect.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub timed_out: bool,
     /// The moment at which it struck.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub moment: Option<String>,

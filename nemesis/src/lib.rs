@@ -34,6 +34,7 @@ mod plan;
 mod preflight;
 mod recorded;
 mod schedule;
+mod scope;
 mod search;
 mod sight;
 mod spec;

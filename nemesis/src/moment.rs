@@ -166,6 +166,14 @@ impl FaultSpec {
             .collect()
     }
 
+    /// Returns the target that the fault draws from its own list. That is the first random choice of every plan.
+    pub(crate) fn aim_for(&self, seed: u64) -> Option<String> {
+        use rand::{SeedableRng as _, seq::IndexedRandom as _};
+        self.aims()
+            .choose(&mut rand_pcg::Pcg64::seed_from_u64(seed))
+            .cloned()
+    }
+
     /// Returns this fault with other targets. A fault that takes no targets stays as it is.
     pub(crate) fn aimed(&self, places: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         let mut written = serde_json::json!(self);

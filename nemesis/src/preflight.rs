@@ -10,6 +10,7 @@ use crate::{
     at::Place,
     inject::at_once,
     net::{self, NoFilter, Shaper},
+    scope::{BETWEEN, Scopes},
     upload::{self, Program, Uploads},
 };
 
@@ -434,27 +435,25 @@ impl Case<'_> {
     /// Refuses names that do not belong to any node. An unknown name may also be a mistyped keyword, such as `minority`, so the
     /// advice lists the keywords in `words`.
     fn names<P>(&mut self, names: &[String], words: &[(&'static str, P)]) {
-        let nodes: Vec<&str> = self
-            .cluster
-            .nodes()
-            .iter()
-            .map(|n| n.name.as_str())
-            .collect();
-        for name in names.iter().filter(|name| !nodes.contains(&name.as_str())) {
-            let words = words.iter().map(|(word, _)| *word);
-            let nearest = words
-                .clone()
-                .chain(nodes.iter().copied())
-                .map(|known| (strsim::damerau_levenshtein(name, known), known))
-                .min_by_key(|(distance, _)| *distance)
-                .filter(|(distance, _)| *distance <= 2)
-                .map_or_else(String::new, |(_, known)| {
-                    format!(" (did you mean {known}?)")
-                });
-            let words: Vec<_> = words.collect();
+        let (scopes, text) = (Scopes::of(self.cluster, self.system), names.join("+"));
+        let words = Vec::from_iter(words.iter().map(|(word, _)| *word));
+        let has_ends = matches!(
+            self.kind,
+            Kind::Partition | Kind::Packets | Kind::Maintenance
+        );
+        if text.matches(BETWEEN).count() > usize::from(has_ends) {
             self.refuse(
-                format!("there is no node {name:?}{nearest}"),
-                format!("use {}, or one of {}", words.join(", "), nodes.join(", ")),
+                format!("{text:?} has too many ends"),
+                format!("use one {BETWEEN}, and only for partition, packets and maintenance"),
+            );
+        } else if let Err(why) = scopes.check(&text, &words) {
+            self.refuse(
+                why,
+                format!(
+                    "use {}, or one of {}",
+                    words.join(", "),
+                    scopes.names().join(", ")
+                ),
             );
         }
     }

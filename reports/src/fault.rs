@@ -1,6 +1,7 @@
 //! The faults of a run, prepared for a report. For each fault, the report shows what was done, whether a probe confirmed the
 //! effect, and how the clients' calls fared during the fault.
 
+use checkers::cap::{Role, standings};
 use history::{Codec, History, Nanos, Outcome, Span, fault::FaultSpan};
 use serde::{Deserialize, Serialize};
 
@@ -68,10 +69,11 @@ impl FaultView {
         fault: FaultSpan,
         history: &History<O>,
         periods: Option<&Periods>,
+        groups: &[Vec<String>],
     ) -> Self {
         let span = clean(fault);
         let label = span.label();
-        let sides = sides(&span, history, periods);
+        let sides = sides(&span, history, periods, groups);
         let recovery = recovery(&span, history);
         Self {
             span,
@@ -97,17 +99,21 @@ impl FaultView {
         }
     }
 
+    /// Returns the [role](SideUse::role) of the side that a node was on.
+    pub(crate) fn role_of(&self, node: &str) -> Option<&'static str> {
+        let has = |side: &&SideUse| format!(" {} ", side.nodes).contains(&format!(" {node} "));
+        self.sides.iter().find(has).map(|side| side.role)
+    }
+
     /// Returns the effect of the fault on some nodes, in sentences: `n1 was on the minority side.` The text is empty if
     /// nothing certain can be said.
     pub(crate) fn effect_on(&self, nodes: &[String]) -> String {
-        let all: usize = self.span.sides.iter().map(Vec::len).sum();
         let mut parts: Vec<(&'static str, Vec<&str>)> = Vec::new();
         for node in nodes {
             let words = if self.span.sides.len() > 1 {
-                let mut with = self.span.sides.iter().filter(|s| s.contains(node));
-                match (with.next(), with.next()) {
-                    (Some(side), None) if side.len() * 2 < all => "on the minority side",
-                    (Some(side), None) if side.len() * 2 > all => "on the majority side",
+                match self.role_of(node) {
+                    Some("minority") => "on the minority side",
+                    Some("majority") => "on the majority side",
                     _ => continue,
                 }
             } else if self.span.nodes.contains(node) {
@@ -157,34 +163,13 @@ fn sides<O: Codec>(
     fault: &FaultSpan,
     history: &History<O>,
     periods: Option<&Periods>,
+    groups: &[Vec<String>],
 ) -> Vec<SideUse> {
     let Some(from) = fault.injected else {
         return Vec::new();
     };
-    let groups: Vec<(Vec<String>, &'static str)> = if fault.sides.len() > 1 {
-        let all: usize = fault.sides.iter().map(Vec::len).sum();
-        let role = |n: usize| match (n * 2).cmp(&all) {
-            std::cmp::Ordering::Less => "minority",
-            std::cmp::Ordering::Equal => "half",
-            std::cmp::Ordering::Greater => "majority",
-        };
-        let mut names: Vec<&String> = fault.sides.iter().flatten().collect();
-        names.sort_unstable();
-        let overlapping = names.windows(2).any(|w| w[0] == w[1]);
-        fault
-            .sides
-            .iter()
-            .map(|s| (s.clone(), if overlapping { "" } else { role(s.len()) }))
-            .collect()
-    } else {
-        let others = history
-            .nodes()
-            .iter()
-            .map(|(_, n)| inert(n, VALUE))
-            .filter(|n| !fault.nodes.contains(n))
-            .collect();
-        vec![(fault.nodes.clone(), "targets"), (others, "others")]
-    };
+    let names = Vec::from_iter(history.nodes().iter().map(|(_, n)| inert(n, VALUE)));
+    let groups = standings(fault, &names, groups);
     let members: Vec<Vec<bool>> = groups
         .iter()
         .map(|(names, _)| {
@@ -210,10 +195,16 @@ fn sides<O: Codec>(
     groups
         .into_iter()
         .zip(counts)
-        .filter(|((names, _), _)| !names.is_empty())
         .map(|((names, role), counts)| SideUse {
             nodes: names.join(" "),
-            role,
+            role: match role {
+                Role::Minority => "minority",
+                Role::Half => "half",
+                Role::Majority => "majority",
+                Role::Overlapping => "",
+                Role::Targets => "targets",
+                Role::Others => "others",
+            },
             counts,
         })
         .collect()

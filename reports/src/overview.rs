@@ -189,6 +189,7 @@ impl Overview {
             series,
             stats: self.counting.finish(sample.spans()),
             periods: Some(self.periods),
+            groups: Vec::new(),
         };
         (summary, self.gauge.finish())
     }

@@ -136,6 +136,7 @@ pub struct Summary {
     pub(crate) stats: Stats,
     /// The calls between the steps of faults, if the history that goes with this summary has only some calls of the run.
     pub(crate) periods: Option<Periods>,
+    pub(crate) groups: Vec<Vec<String>>,
 }
 
 impl Summary {
@@ -157,7 +158,14 @@ impl Summary {
             series,
             stats,
             periods: None,
+            groups: Vec::new(),
         }
+    }
+
+    /// Names the groups of nodes that each need a majority, unless all nodes are one.
+    #[doc(hidden)]
+    pub fn with_groups(self, groups: Vec<Vec<String>>) -> Self {
+        Self { groups, ..self }
     }
 
     /// Returns the counts and latencies.
@@ -218,6 +226,7 @@ impl Report {
             series,
             stats,
             periods,
+            groups,
         } = summary;
         let mut meta = clean(meta);
         if meta.nodes.is_empty() {
@@ -229,7 +238,7 @@ impl Report {
         }
         let faults: Vec<FaultView> = faults
             .into_iter()
-            .map(|f| FaultView::new(f, history, periods.as_ref()))
+            .map(|f| FaultView::new(f, history, periods.as_ref(), &groups))
             .collect();
         if meta.duration == Nanos(0) && timed {
             meta.duration = until;

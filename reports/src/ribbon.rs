@@ -182,16 +182,12 @@ fn sign(kind: LogKind, x: f64, y: f64) -> String {
 fn state<'a>(fault: &'a FaultView, node: &str) -> Option<(&'a str, &'static str)> {
     let span = &fault.span;
     if span.sides.len() > 1 {
-        let all: usize = span.sides.iter().map(Vec::len).sum();
-        let side = span.sides.iter().find(|s| s.iter().any(|n| n == node))?;
-        let mut names: Vec<&String> = span.sides.iter().flatten().collect();
-        names.sort_unstable();
-        let overlapping = names.windows(2).any(|pair| pair[0] == pair[1]);
-        return Some(match side.len() * 2 > all {
-            true => ("majority side", "most"),
-            false if overlapping => ("sees only some nodes", "off"),
-            false => ("cut off", "off"),
-        });
+        return match fault.role_of(node)? {
+            "majority" => Some(("majority side", "most")),
+            "" => Some(("sees only some nodes", "off")),
+            "others" => None,
+            _ => Some(("cut off", "off")),
+        };
     }
     if !span.nodes.iter().any(|n| n == node) {
         return None;

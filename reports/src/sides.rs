@@ -131,18 +131,8 @@ fn of_fault<O: Codec>(
 
 /// Returns the role of the side that a node is on.
 fn role(fault: &FaultView, node: &str) -> Option<&'static str> {
-    let sides = &fault.span.sides;
-    let all: usize = sides.iter().map(Vec::len).sum();
-    let mut names: Vec<&String> = sides.iter().flatten().collect();
-    names.sort_unstable();
-    let mut with = sides.iter().filter(|side| side.iter().any(|n| n == node));
-    let side = with.next()?;
-    Some(match names.windows(2).any(|pair| pair[0] == pair[1]) {
-        true => "overlap",
-        false => match (side.len() * 2).cmp(&all) {
-            std::cmp::Ordering::Less => "minority",
-            std::cmp::Ordering::Equal => "half",
-            std::cmp::Ordering::Greater => "majority",
-        },
-    })
+    let role = fault.role_of(node)?;
+    ROLES
+        .into_iter()
+        .find(|it| *it == if role.is_empty() { "overlap" } else { role })
 }

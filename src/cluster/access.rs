@@ -40,6 +40,9 @@ pub(crate) enum Access {
         name: String,
         /// True if the lab is removed at the end of the run.
         owned: bool,
+        /// The names of the nodes in the run, unless they are the lab's own.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        names: Vec<String>,
     },
     /// Containers that all run on one container engine, such as Docker.
     Containers {
@@ -142,10 +145,15 @@ impl Access {
                     failures: Vec::new(),
                 })
             }
-            Self::Lab { name, .. } => {
+            Self::Lab { name, names, .. } => {
                 let lab = lab::Lab::find(name)?;
                 let control = lab.control_address().to_string();
-                let endpoints = lab.ssh()?.into_iter().map(lab_endpoint).collect();
+                let mut nodes = lab.ssh()?;
+                nodes
+                    .iter_mut()
+                    .zip(names)
+                    .for_each(|(to, name)| to.node.name.clone_from(name));
+                let endpoints = nodes.into_iter().map(lab_endpoint).collect();
                 Ok(connect_all(endpoints, vec![control]))
             }
             Self::Hosts { nodes, ssh } => {

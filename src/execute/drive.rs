@@ -20,11 +20,7 @@ use runner::{
     store::{META, RunDir},
 };
 use subject::{
-    exit::Failure,
-    health::{Health, Remark},
-    judge::Circumstances,
-    record::Record,
-    settings::Settings,
+    exit::Failure, health::Health, judge::Circumstances, record::Record, settings::Settings,
 };
 
 use super::{
@@ -195,11 +191,6 @@ async fn drive(
 ) -> Result<Driven, Failure> {
     let asked = ready.asked.clone();
     let (stage, mut clients) = Stage::open(ready, sight, clock, &ui, stop).await?;
-    let companions = &stage.watch.cluster.nodes()[stage.watch.cluster.members().len()..];
-    if !companions.is_empty() {
-        let nodes = companions.iter().map(|it| it.name.clone()).collect();
-        stage.watch.record(&Remark::Companions { nodes });
-    }
     let follower = ui.follow(&stage.counters);
     ui.phase("workload", stage.time());
     let playing = async {

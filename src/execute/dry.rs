@@ -18,7 +18,7 @@ use crate::{
         housed::Housed,
         namespaces::Space,
     },
-    config::{Config, LabChoice, NodeSource},
+    config::{Config, LabChoice, NodeSource, Schedule},
     containers::{self, lab::Project},
     registry::{self, RegisteredTarget, TargetKind},
 };
@@ -87,6 +87,12 @@ pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>
                 Some(LabChoice::Name(name)) => unasked(lab::Lab::find(name)?.config().nodes),
                 None => called(hosts.iter().enumerate().map(|(at, it)| name_of(at, it))),
             };
+            let names = provision::roles::names(config, cluster.nodes().len())?;
+            let cluster = if names.is_empty() {
+                cluster
+            } else {
+                called(names.into_iter())
+            };
             let service = match entry.service(&config.target.options, cluster.nodes().to_vec()) {
                 Some(service) => service?,
                 None => clients(entry, config, cluster.nodes())?.on(provision::system(
@@ -151,7 +157,12 @@ fn clients(entry: &RegisteredTarget, config: &Config, nodes: &[Node]) -> Result<
 }
 
 fn faults(config: &Config, cluster: Cluster, system: &dyn System) -> Result<(), Failure> {
-    let cluster = &provision::described(cluster, config)?;
+    let cluster = &provision::described(provision::grouped(cluster, system), config)?;
+    if let Schedule::Story(story) = &config.schedule
+        && let Some((_, why)) = story.mistake(cluster, system)
+    {
+        return Err(Failure::usage(why));
+    }
     refuse::leaderless(config, system)?;
     let mut faults = config.faults.clone();
     faults.0.retain(|track| !track.optional);

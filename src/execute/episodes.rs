@@ -35,7 +35,7 @@ pub(super) async fn play(
     clients: &mut dyn AnyClients,
 ) -> Result<Window, Failure> {
     let (helm, from) = (
-        Helm::new(stage.watch.cluster.nodes().len()),
+        Helm::new(stage.watch.cluster.members().len()),
         stage.watch.clock.now(),
     );
     let (own, story, steering) = (Arc::clone(stage), story.clone(), helm.clone());
@@ -73,11 +73,26 @@ fn with_switch(
         );
         return work(None);
     }
-    let ports = lab::Ports::open(stage.watch.cluster.nodes().len())?;
-    let out = ports.clone();
-    let switch = Switch::new(move |to, frame| out.send(to, frame));
+    // The cluster may lack some of the lab's nodes, and have the others in another order. An address ends with the number of its node.
+    let number = |node: &control::Node| {
+        node.address
+            .rsplit('.')
+            .next()?
+            .parse::<usize>()
+            .ok()?
+            .checked_sub(1)
+    };
+    let numbers = Vec::from_iter(stage.watch.cluster.nodes().iter().filter_map(number));
+    let ports = lab::Ports::open(numbers.iter().max().map_or(0, |it| it + 1))?;
+    let (out, around, port_of) = (ports.clone(), ports.clone(), numbers.clone());
+    let switch = Switch::new(move |to, frame| out.send(port_of[to], frame));
     let inner = switch.clone();
-    let tap = ports.tap(move |from, to, frame| inner.take(from, to, frame))?;
+    let tap = ports.tap(move |from, to, frame| {
+        match [from, to].map(|port| numbers.iter().position(|it| *it == port)) {
+            [Some(from), Some(to)] => inner.take(from, to, frame),
+            _ => around.send(to, frame),
+        }
+    })?;
     let worked = work(Some(switch));
     worked.and(tap.close().map_err(Into::into))
 }
@@ -195,11 +210,11 @@ impl Scene<'_> {
         let (verb, settle, time) = (&told.step.verb, self.stage.settle, self.director.failover());
         match verb {
             Verb::Load => self.is_loaded = true,
-            Verb::Flood => self.flooded = nodes.to_vec(),
+            Verb::Flood => self.flooded = self.callable(nodes),
             Verb::Settle | Verb::Agree => (self.is_loaded, self.flooded) = (false, Vec::new()),
             _ => {}
         }
-        let running = self.director.running();
+        let running = self.callable(&self.director.running());
         self.helm.flood(
             running
                 .iter()
@@ -211,8 +226,11 @@ impl Scene<'_> {
             .load(if self.is_loaded { running } else { Vec::new() });
         let began = Instant::now();
         match *verb {
-            Verb::Send(count) => self.send(&nodes.repeat(count as usize), Errand::Burst),
-            Verb::Read => self.send(nodes, Errand::Reads),
+            _ if nodes.is_empty() => {}
+            Verb::Send(count) => {
+                self.send(&self.callable(nodes).repeat(count as usize), Errand::Burst)
+            }
+            Verb::Read => self.send(&self.callable(nodes), Errand::Reads),
             Verb::Calls(count) => {
                 if let Some(made) = (0..count).find(|_| !self.writes(nodes, time)) {
                     let why = format!(
@@ -240,10 +258,14 @@ impl Scene<'_> {
                     *verb == Verb::Agree,
                 );
             }
-            Verb::Settle => return self.lack(nodes, true, settle).is_none(),
+            Verb::Settle => return self.lack(&self.director.running(), true, settle).is_none(),
             _ => {}
         }
         true
+    }
+
+    fn callable(&self, nodes: &[usize]) -> Vec<usize> {
+        self.stage.callable(nodes, &self.director.running())
     }
 
     fn send(&self, nodes: &[usize], errand: Errand) {
@@ -262,8 +284,7 @@ impl Scene<'_> {
     /// Waits for a write as [`writes`](Self::writes) does, and has the other nodes read meanwhile.
     fn fails_over(&self, nodes: &[usize]) -> bool {
         let others = self
-            .director
-            .running()
+            .callable(&self.director.running())
             .into_iter()
             .filter(|at| !nodes.contains(at));
         others.for_each(|node| self.helm.send(node, Errand::Reads));
@@ -289,6 +310,7 @@ impl Scene<'_> {
     /// Returns whether one of these nodes takes a write in time.
     fn writes(&self, nodes: &[usize], within: Duration) -> bool {
         self.helm.listen();
+        let nodes = self.callable(nodes);
         let mut turns = nodes.iter().cycle();
         let ask = || {
             turns
@@ -306,6 +328,7 @@ impl Scene<'_> {
     /// Returns one of these nodes that answers no read in time.
     fn unread(&self, nodes: &[usize], within: Duration) -> Option<usize> {
         self.helm.listen();
+        let nodes = self.callable(nodes);
         let silent = || {
             nodes
                 .iter()
@@ -338,8 +361,8 @@ impl Scene<'_> {
             return Some(Lack::Read(node));
         }
         let all = watch.cluster.nodes();
-        // A server that refuses reads does not show by them that it is back.
-        let is_due = !self.all_read
+        // A server that refuses reads, or gets none, does not show by them that it is back.
+        let is_due = (!self.all_read || watch.cluster.members().len() < all.len())
             && self.director.has_restarted()
             && self.director.links().is_none()
             && nodes.len() == all.len();
@@ -371,7 +394,11 @@ impl Scene<'_> {
                     .iter()
                     .filter(|other| (&other.of, &other.position) == (&it.of, &it.position))
                     .count()
-                    > all.len()
+                    > watch
+                        .cluster
+                        .layout()
+                        .group_of(&it.node)
+                        .map_or(all.len(), |it| it.nodes.len())
             };
             let lags = health::lags(&digests);
             let is_behind = |at: &&usize| {
@@ -412,14 +439,20 @@ impl Scene<'_> {
             }
         }
         let asked = |at: &usize| {
-            let replies = self.helm.replies(*at);
+            let replies = watch
+                .cluster
+                .members()
+                .get(*at)
+                .map(|_| self.helm.replies(*at))
+                .unwrap_or_default();
             Asked {
                 seen: seen(watch, &all[*at].name, &replies.refusal),
                 has_served: replies.has_read,
                 refused: replies.refused,
             }
         };
-        let absent = (0..all.len()).filter(|at| !nodes.contains(at));
+        let absent = (0..all.len())
+            .filter(|at| !nodes.contains(at) && !self.director.removed().contains(at));
         let writes = Writes {
             from,
             until: watch.clock.now(),

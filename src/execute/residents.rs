@@ -68,6 +68,7 @@ pub(super) fn settle(ready: &mut Ready) -> Result<(), Failure> {
         each.into_iter().collect::<Result<_, _>>()?,
         cluster.control_addresses.clone(),
     );
-    ready.cluster = super::provision::described(quick, &ready.config)?;
+    ready.cluster =
+        super::provision::described(quick.with_layout(cluster.layout()), &ready.config)?;
     Ok(())
 }

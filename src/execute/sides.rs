@@ -17,6 +17,7 @@ use super::silence::FirstFault;
 pub(super) struct Sides {
     pub(super) cut_off: CutOff,
     pub(super) names: Nodes,
+    pub(super) layout: control::Layout,
     pub(super) in_force: Mutex<BTreeSet<FaultId>>,
     pub(super) first: FirstFault,
 }
@@ -34,7 +35,13 @@ impl Sides {
             FaultStep::Heal if in_force.remove(&event.fault) => CutOff::healed,
             _ => return,
         };
-        let few = |side: &&Vec<String>| side.len() * 2 <= self.names.iter().len();
+        // A side with the majority of some shard can still answer for that one.
+        let few = |side: &&Vec<String>| match self.layout.groups() {
+            [] => side.len() * 2 <= self.names.iter().len(),
+            groups => !groups
+                .iter()
+                .any(|it| it.keeps_data && it.works_with(|node| side.iter().any(|it| it == node))),
+        };
         for node in event.sides.iter().filter(few).flatten() {
             let known = self.names.iter().find(|(_, name)| name == node);
             if let Some((id, _)) = known {

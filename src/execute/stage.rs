@@ -103,6 +103,7 @@ impl Stage {
         let sides = Sides {
             cut_off: clients.cut_off(),
             names: Nodes::new(nodes.iter().map(|it| &it.name)),
+            layout: ready.cluster.layout().clone(),
             in_force: Mutex::default(),
             first: Arc::clone(&first_fault),
         };
@@ -114,9 +115,11 @@ impl Stage {
             sides,
             config.has_residents(),
         )?;
+        let (last_key, workload) = (clients.last_key(), config.workload.0);
         let ends = config.schedule.ends_at_a_crash(config.run.fail_fast);
         let injector = watch.listen(
             injector
+                .following(Box::new(move || Some((workload, last_key.get()?))))
                 .mounting(ready.mounts)
                 .with_residents(config.has_residents()),
             ends.then(|| enough.clone()),
@@ -149,6 +152,21 @@ impl Stage {
             first_fault,
         };
         Ok((Arc::new(stage), clients))
+    }
+
+    /// Returns the positions of the nodes that get the calls for `nodes`: those of them that serve clients, or else those of the `rest`.
+    pub(super) fn callable(&self, nodes: &[usize], rest: &[usize]) -> Vec<usize> {
+        let serving = |nodes: &[usize]| {
+            Vec::from_iter(
+                nodes
+                    .iter()
+                    .copied()
+                    .filter(|at| *at < self.watch.cluster.members().len()),
+            )
+        };
+        Some(serving(nodes))
+            .filter(|it| !it.is_empty() || nodes.is_empty())
+            .unwrap_or_else(|| serving(rest))
     }
 
     /// Returns the planned duration of the workload.
@@ -268,6 +286,11 @@ pub(super) fn watch(
         nodes: cluster.members().len(),
         goes_on: config.schedule.goes_on(),
     }));
+    if !cluster.layout().is_empty() {
+        watch.record(&Remark::Groups {
+            groups: cluster.layout().clone(),
+        });
+    }
     service
         .warnings()
         .iter()

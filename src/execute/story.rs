@@ -55,7 +55,7 @@ pub(super) async fn play(
                 break;
             }
         };
-        let present = teller.present();
+        let present = stage.callable(&teller.present(), &[]);
         match told.step.verb {
             Verb::Calls(count) => {
                 let wish = (Wish::Calls(count), &present[..]);
@@ -67,7 +67,7 @@ pub(super) async fn play(
                     progress.miss("no call was made");
                 }
             }
-            Verb::Write => goes_on = writes(stage, &present, clients, &mut told).await?,
+            Verb::Write => goes_on = writes(stage, &teller, clients, &mut told).await?,
             _ => {}
         }
         dir.append_json(Told::FILE, &told)?;
@@ -75,7 +75,7 @@ pub(super) async fn play(
         let has_changed = told.step.node.is_some();
         // A node that is cut off may serve old data. Usually, it does not answer.
         if !has_changed || told.step.verb == Verb::Cut {
-            let wish = (Wish::Glance, &teller.cut_off()[..]);
+            let wish = (Wish::Glance, &stage.callable(&teller.cut_off(), &[])[..]);
             clients.step(&stage.enough, wish, GLANCE).await?;
         }
         goes_on = goes_on && settles(stage, story, &teller, clients, has_changed).await?;
@@ -112,7 +112,11 @@ async fn settles(
         let is_patient = is_whole || !matches!(story, Story::Drawn(walk) if !walk.majority);
         let within = if is_patient { stage.settle } else { GLANCE };
         clients
-            .step(&stage.enough, (Wish::Reads, &present), within)
+            .step(
+                &stage.enough,
+                (Wish::Reads, &stage.callable(&present, &[])),
+                within,
+            )
             .await?;
     }
     Ok(block_in_place(|| {
@@ -126,11 +130,15 @@ async fn settles(
 /// Demands a write of these nodes. Records it and returns false if they take none.
 async fn writes(
     stage: &Stage,
-    present: &[usize],
+    teller: &Teller<'_>,
     clients: &mut dyn AnyClients,
     told: &mut Told,
 ) -> Result<bool, Failure> {
-    let (watch, wish) = (&stage.watch, (Wish::Write, present));
+    let present = teller.present();
+    let (watch, wish) = (
+        &stage.watch,
+        (Wish::Write, &stage.callable(&present, &[])[..]),
+    );
     let mut heard = clients.step(&stage.enough, wish, stage.settle).await?;
     let mut waits = None;
     if !heard.has_written {
@@ -142,12 +150,14 @@ async fn writes(
     told.calls.extend(heard.writes.pop());
     if !heard.has_written && !stage.enough.is_stopped() {
         let nodes = watch.cluster.nodes();
+        heard.refused.resize(nodes.len(), Default::default());
         let asked = |at: &usize| Asked {
             seen: seen(watch, &nodes[*at].name, &heard.refused[*at].1),
             has_served: false,
             refused: heard.refused[*at].0,
         };
-        let absent = (0..nodes.len()).filter(|at| !present.contains(at));
+        let absent =
+            (0..nodes.len()).filter(|at| !present.contains(at) && !teller.removed().contains(at));
         block_in_place(|| {
             watch.record(&Entry::Standstill(Standstill {
                 absent: absent.map(|at| nodes[at].name.clone()).collect(),

@@ -103,6 +103,11 @@ pub(super) fn of_step(Told { step, calls, .. }: &Told) -> String {
             format!("Drop all packets {links}, and leave it so.")
         }
         Verb::Heal => format!("Let the packets of {node} through again."),
+        Verb::Shrink => format!("Remove {node} from the cluster, and leave it out."),
+        Verb::Grow => format!("Add {node} to the cluster, without data."),
+        Verb::Chore(name) if step.others.is_some() => {
+            format!("Do the chore {name} from {node} to {others}.")
+        }
         Verb::Chore(name) => format!("Do the chore {name} on {node}."),
         Verb::Replace => {
             format!("Remove {node} from the cluster, delete its data, and add it again.")

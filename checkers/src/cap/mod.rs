@@ -36,6 +36,7 @@ mod card;
 mod normal;
 mod progress;
 mod sides;
+mod standing;
 #[cfg(test)]
 mod tests;
 mod words;
@@ -48,6 +49,8 @@ pub use card::{
 };
 use history::{History, Nanos, Operation, Outcome, Reason, fault::FaultSpan};
 use serde::{Deserialize, Serialize};
+#[doc(hidden)]
+pub use standing::standings;
 
 use crate::{Budget, Cause, Checker, Evidence, Verdict};
 
@@ -68,6 +71,7 @@ pub struct Cap<O: Operation> {
     serves: Serves<O>,
     answers: fn(&Reason) -> bool,
     faults: Vec<FaultSpan>,
+    groups: Vec<Vec<String>>,
     judged: Vec<(String, Verdict)>,
     staleness: Option<Nanos>,
     tolerance: Duration,
@@ -80,6 +84,7 @@ impl<O: Operation> Cap<O> {
             serves: Box::new(serves),
             answers: |reason| reason.is_mismatch() || matches!(reason.class(), "empty" | "held"),
             faults: Vec::new(),
+            groups: Vec::new(),
             judged: Vec::new(),
             staleness: None,
             tolerance: Duration::from_secs(1),
@@ -89,6 +94,12 @@ impl<O: Operation> Cap<O> {
     /// Sets the record of faults.
     pub fn faults(mut self, faults: Vec<FaultSpan>) -> Self {
         self.faults = faults;
+        self
+    }
+
+    /// Sets the groups of nodes that each need a majority, such as shards. By default, all nodes are one.
+    pub fn groups(mut self, groups: Vec<Vec<String>>) -> Self {
+        self.groups = groups;
         self
     }
 

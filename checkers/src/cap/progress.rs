@@ -25,8 +25,10 @@ pub(super) fn sentences<O: Operation>(
     };
     let mut said = under(cap, "partial", partitions.iter().filter(is_partial))
         + &under(cap, "one-way", partitions.iter().filter(is_one_way));
+    // With several groups, the next write may have gone to one that was not struck.
     let deposing = partitions
         .iter()
+        .filter(|_| cap.groups.len() < 2)
         .filter(|it| it.what.contains(LEADER) && !is_one_way(it));
     let mut times = Vec::from_iter(deposing.filter_map(|it| failover(cap, history, it)));
     times.sort_unstable();

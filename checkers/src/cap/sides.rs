@@ -3,10 +3,10 @@
 use history::{History, Nanos, NodeId, Operation, Span, fault::FaultSpan};
 
 use super::{
-    Cap, Partition, Role, Side, Use,
+    Cap, Partition, Side, Use,
     access::{Window, access},
     blame::Blame,
-    is_partition, words,
+    is_partition, standings, words,
 };
 
 /// Returns the partitions that took effect, in the order of their injection.
@@ -34,7 +34,8 @@ fn partition<O: Operation>(
     let until = fault.healed.unwrap_or_else(|| end(history)).max(from);
     let others = || cap.faults.iter().filter(|other| other.id != fault.id);
     let first = history.spans().partition_point(|span| span.start < from);
-    let sides = groups(fault, history)
+    let names = Vec::from_iter(history.nodes().iter().map(|(_, name)| name.to_owned()));
+    let sides = standings(fault, &names, &cap.groups)
         .into_iter()
         .map(|(nodes, role)| {
             let member = members(&nodes, history);
@@ -79,31 +80,6 @@ fn partition<O: Operation>(
     };
     partition.sentence = words::partition(&partition);
     partition
-}
-
-/// Returns the sides of a partition: groups of nodes that could still talk to each other, each with its role. If the fault
-/// recorded no groups, the nodes that it hit are one side, and all other nodes are the other side.
-fn groups<O: Operation>(fault: &FaultSpan, history: &History<O>) -> Vec<(Vec<String>, Role)> {
-    if fault.sides.len() > 1 {
-        let all: usize = fault.sides.iter().map(Vec::len).sum();
-        let mut names: Vec<&String> = fault.sides.iter().flatten().collect();
-        names.sort_unstable();
-        let common = names.windows(2).any(|pair| pair[0] == pair[1]);
-        let role = |nodes: usize| match (nodes * 2).cmp(&all) {
-            _ if common => Role::Overlapping,
-            std::cmp::Ordering::Less => Role::Minority,
-            std::cmp::Ordering::Equal => Role::Half,
-            std::cmp::Ordering::Greater => Role::Majority,
-        };
-        let sides = fault.sides.iter();
-        return sides.map(|side| (side.clone(), role(side.len()))).collect();
-    }
-    let names = history.nodes().iter().map(|(_, name)| name.to_owned());
-    let others = names.filter(|name| !fault.nodes.contains(name)).collect();
-    let both = [(fault.nodes.clone(), Role::Targets), (others, Role::Others)];
-    both.into_iter()
-        .filter(|(nodes, _)| !nodes.is_empty())
-        .collect()
 }
 
 fn touches(fault: &FaultSpan, nodes: &[String]) -> bool {

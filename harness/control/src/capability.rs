@@ -7,7 +7,9 @@ use std::{collections::BTreeMap, net::IpAddr, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Command, Error, Excuse, Illness, Node, Remote, Replicas, Upgrades};
+use crate::{
+    Command, Error, Excuse, Group, Illness, Layout, Node, Owners, Remote, Replicas, Upgrades,
+};
 
 /// The nodes of a run, with a way to reach each of them.
 #[derive(Clone)]
@@ -20,8 +22,7 @@ pub struct Cluster {
     /// Addresses of the nodes that only the user knows, by the name of the node.
     further_addresses: BTreeMap<String, Vec<IpAddr>>,
     boot: Duration,
-    /// The number of nodes that serve clients. They come first.
-    members: usize,
+    layout: Layout,
 }
 
 impl Cluster {
@@ -33,7 +34,7 @@ impl Cluster {
             .map(|r| (r.node().name.clone(), r))
             .collect();
         Self {
-            members: nodes.len(),
+            layout: Layout::default(),
             nodes,
             remotes,
             control_addresses,
@@ -73,14 +74,40 @@ impl Cluster {
     }
     /// Returns the nodes that clients call. They are the first of the [`nodes`](Self::nodes).
     pub fn members(&self) -> &[Node] {
-        &self.nodes[..self.members]
+        &self.nodes[..self
+            .nodes
+            .partition_point(|it| self.layout.serves_clients(&it.name))]
+    }
+
+    /// Returns the roles and groups of the nodes.
+    pub fn layout(&self) -> &Layout {
+        &self.layout
+    }
+
+    /// Gives the nodes their roles and groups, and puts those first that serve clients. Nodes in no group are left out, unless the
+    /// layout is empty.
+    #[must_use]
+    pub fn with_layout(mut self, layout: &Layout) -> Self {
+        self.nodes
+            .retain(|it| layout.is_empty() || layout.group_of(&it.name).is_some());
+        self.nodes
+            .sort_by_key(|it| !layout.serves_clients(&it.name));
+        self.layout = layout.keeping(|name| self.nodes.iter().any(|it| it.name == name));
+        self
     }
 
     /// Says that only the first `count` nodes serve clients. The others are companions, such as sentinels, which faults strike too.
     #[must_use]
-    pub fn with_members(mut self, count: usize) -> Self {
-        self.members = count.min(self.nodes.len());
-        self
+    pub fn with_members(self, count: usize) -> Self {
+        let group = |name, nodes: &[Node]| {
+            Group::new(name, name, nodes.iter().map(|it| it.name.clone()).collect())
+        };
+        let (members, others) = self.nodes.split_at(count.min(self.nodes.len()));
+        let others = group("companion", others)
+            .without_clients()
+            .without_leader();
+        let layout = Layout::from_iter([group("member", members), others]);
+        self.with_layout(&layout)
     }
 
     /// Returns the cluster with its members, and with only these of its companions.
@@ -90,7 +117,7 @@ impl Cluster {
         fewer
             .nodes
             .retain(|it| self.members().contains(it) || is_kept(it));
-        fewer
+        fewer.with_layout(&self.layout)
     }
 
     /// Returns the connection to a node.
@@ -184,6 +211,15 @@ pub trait System: Send + Sync {
     }
     /// Returns the capability to tell which node leads, if the system has a leader.
     fn primaries(&self) -> Option<&dyn Primaries> {
+        None
+    }
+    /// Returns the roles and groups of the nodes, unless all are alike. A system that was made without nodes may return the nodes
+    /// that it needs. A run then makes it again, with nodes of these names.
+    fn layout(&self) -> Layout {
+        Layout::default()
+    }
+    /// Returns the capability to tell which nodes hold a key, if the system has shards.
+    fn owners(&self) -> Option<&dyn Owners> {
         None
     }
     /// Returns the system's own way to cut links, if it has one. Otherwise, the packet filters of the nodes cut the links.
@@ -371,6 +407,11 @@ pub trait Administration: Send + Sync {
     fn chores(&self, _node: &Node) -> Vec<Chore> {
         Vec::new()
     }
+    /// Returns one of the [`chores`](Self::chores) of `from` with a destination, such as the move of a shard. Returns `None` if it
+    /// cannot go there, or has no destination.
+    fn chore_to(&self, _name: &str, _from: &Node, _to: &Node) -> Option<Chore> {
+        None
+    }
 }
 
 /// A task that operators do from time to time.
@@ -378,7 +419,7 @@ pub trait Administration: Send + Sync {
 pub struct Chore {
     /// The name of the task, such as `defragment`.
     pub name: String,
-    /// The command that does the task.
+    /// The command that does the task. Its outcome is unknown if it misses its deadline, or exits as `timeout` or `curl -m` do then.
     pub run: Command,
     /// A command that shows whether the task was done. It prints one line, and this line differs before and after the task.
     pub look: Command,
@@ -389,6 +430,10 @@ pub struct Chore {
 /// an error or no answer. So every command reads the list of members first, and exits with zero only once it has seen the wanted
 /// result in that list.
 pub trait Membership: Send + Sync {
+    /// Returns whether a node can leave and join. Those of some roles may not.
+    fn can_leave(&self, _member: &Node) -> bool {
+        true
+    }
     /// Returns a command that removes a member, so that the others no longer count it as a member. The system decides what
     /// happens to the process and the data of the removed member.
     fn remove(&self, member: &Node, others: &[Node]) -> Command;
@@ -400,6 +445,9 @@ pub trait Membership: Send + Sync {
     /// Returns a command that prints the names of all members, as the other nodes list them, one per line.
     fn members(&self, member: &Node, others: &[Node]) -> Command;
 }
+
+/// The exit status of [`Membership::remove`] if the system has refused the removal, so that nothing has changed.
+pub const REFUSED: i32 = 88;
 
 /// One end of a link: a node, or our clients.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

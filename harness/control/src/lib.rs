@@ -8,6 +8,7 @@ mod container;
 mod daemon;
 pub mod exits;
 mod health;
+mod layout;
 mod local;
 mod node;
 mod parcel;
@@ -21,7 +22,7 @@ mod upgrades;
 
 pub use capability::{
     Administration, Chore, Clocks, Cluster, DataFiles, Manner, Measure, Membership, Net, Peer,
-    Primaries, Processes, Protocol, Slow, System,
+    Primaries, Processes, Protocol, REFUSED, Slow, System,
 };
 pub use command::{Command, Output, TELLS};
 pub use container::{Container, Engine};
@@ -30,6 +31,7 @@ pub use health::{
     Digest, ENDED_AT_ONCE, Excuse, Excused, Illness, Replicas, STARVED, STOPPED, ending, starved,
     waits,
 };
+pub use layout::{Group, Layout, Owners};
 pub use local::Local;
 pub use node::Node;
 pub use parcel::Parcel;

@@ -36,7 +36,7 @@ use crate::{
     refusing::Refusing,
     revisions::Revisions,
     settings::Settings,
-    sinks::{Calls, Live, Notices},
+    sinks::{Calls, LastKey, Live, Notices},
     steered::{Helm, Steered},
     writes::{Tally, Writing},
 };
@@ -140,6 +140,11 @@ pub trait AnyClients: Send {
     fn hush(&self) -> Arc<AtomicBool>;
     /// Returns the handle that tells clients which nodes are cut off.
     fn cut_off(&self) -> CutOff;
+    /// Returns the handle that names a key in use, if the system can tell its owner.
+    #[doc(hidden)]
+    fn last_key(&self) -> LastKey {
+        LastKey::default()
+    }
     /// Closes the journal. Afterwards, all recorded calls are on disk.
     fn close(self: Box<Self>) -> BoxFuture<'static, Result<(), RunError>>;
 }
@@ -401,6 +406,7 @@ fn driver<O: Codec>(
 ) -> Result<Box<dyn AnyClients>, Failure> {
     let (workers, names) = (setup.workers(), setup.names());
     let Setup {
+        service,
         seed,
         rate,
         time,
@@ -455,6 +461,10 @@ fn driver<O: Codec>(
     if ui.shows_calls() {
         sinks.push(Box::new(Calls::<O>::new(ui, &names)));
     }
+    let last_key = LastKey::default();
+    if service.system().owners().is_some() {
+        sinks.push(Box::new(last_key.clone()));
+    }
     let node_count = nodes.len();
     let refusing = Refusing::new(
         clients.clone(),
@@ -479,6 +489,7 @@ fn driver<O: Codec>(
     };
     Ok(Box::new(Typed {
         driver,
+        last_key,
         calls: Some(match count < workers {
             true => calls.on(Workers::all(count)).boxed(),
             false => calls,
@@ -499,6 +510,7 @@ fn driver<O: Codec>(
 
 struct Typed<O: Codec> {
     driver: Driver<O, Clients<O>>,
+    last_key: LastKey,
     calls: Option<Boxed<O>>,
     writing: Writing<O>,
     refusing: Refusing<O>,
@@ -611,6 +623,10 @@ impl<O: Codec> AnyClients for Typed<O> {
 
     fn hush(&self) -> Arc<AtomicBool> {
         self.writing.hush()
+    }
+
+    fn last_key(&self) -> LastKey {
+        self.last_key.clone()
     }
 
     fn cut_off(&self) -> CutOff {

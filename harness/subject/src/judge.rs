@@ -171,10 +171,11 @@ pub(crate) fn judge_with<O: Codec>(
     let serves = move |call: &O::Call| Some(if is_read(call) { Use::Read } else { Use::Write });
     let partitioned = |fault: &FaultSpan| fault.kind == "partition" && fault.took_effect();
     // Availability is checked only if a partition took effect.
-    let cap = its_faults
-        .iter()
-        .any(partitioned)
-        .then(|| Cap::<O>::new(serves).faults(its_faults.clone()));
+    let cap = its_faults.iter().any(partitioned).then(|| {
+        Cap::<O>::new(serves)
+            .faults(its_faults.clone())
+            .groups(health.quorums())
+    });
     let told = |cap: Cap<O>, checks: &[Check]| {
         let by_workload = checks.iter().filter(|check| {
             !OF_EVERY_RUN.contains(&check.name.as_str()) && check.name != account::CHECK
@@ -321,6 +322,7 @@ pub(crate) fn judge_with<O: Codec>(
     let card = cap.map(|cap| cap.card(complete));
     let measures = super::measures::of(history, summary.stats().counts.total(), &meta, &messages);
     let complete_until = long.map(|_| its_faults.iter().filter_map(|fault| fault.healed).max());
+    let summary = summary.with_groups(health.quorums());
     // `with_calls` copies all calls into the report. Only the HTML page needs them, and an imported history gets no HTML page.
     let report = match meta.imported {
         true => Report::summarized(meta, history, checks, faults, summary),

@@ -2,10 +2,16 @@
 //! issues the clients' calls). `Orders` records what the nemesis was told to do. `Calls` shows the clients' calls, and `Live`
 //! checks them.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    any::Any,
+    collections::HashMap,
+    sync::{Arc, Mutex},
+};
 
 use checkers::online::{Watch, Watcher};
-use history::{Codec, Event, Moment, Nanos, Nodes, Operation, Outcome, Process};
+use history::{
+    Codec, Event, Key, Moment, Nanos, Nodes, Operation, Outcome, Process, TxnCall, ops::BankCall,
+};
 use nemesis::Nemesis;
 use reports::escape::{PROSE, inert};
 use runner::{Notice, Sink, StopToken, store::RunDir};
@@ -33,6 +39,40 @@ impl<O: Operation> Sink<O> for Notices {
     fn event(&mut self, _: &Event<O>) {}
     fn notice(&mut self, _: Nanos, notice: &Notice) {
         self.ui.notice(notice, &self.nodes);
+    }
+}
+
+/// A sink that remembers a key of the last call that had one.
+#[derive(Debug, Clone, Default)]
+#[doc(hidden)]
+pub struct LastKey(Arc<Mutex<Option<Key>>>);
+
+impl LastKey {
+    /// Returns the key.
+    pub fn get(&self) -> Option<String> {
+        self.0.lock().ok()?.as_ref().map(|key| match key {
+            Key::Text(text) => text.to_string(),
+            other => other.to_string(),
+        })
+    }
+
+    fn note(&self, own: Option<&Key>, call: &dyn Any) {
+        let key = match (call.downcast_ref(), call.downcast_ref()) {
+            (Some(TxnCall(steps)), _) => steps.first().map(|it| &it.key),
+            (_, Some(BankCall::Transfer { from, .. })) => Some(from),
+            _ => own,
+        };
+        if let (Some(key), Ok(mut last)) = (key, self.0.lock()) {
+            *last = Some(key.clone());
+        }
+    }
+}
+
+impl<O: Codec> Sink<O> for LastKey {
+    fn event(&mut self, event: &Event<O>) {
+        if let Moment::Invoke(call) = &event.moment {
+            self.note(O::key(call), call);
+        }
     }
 }
 

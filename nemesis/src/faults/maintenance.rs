@@ -1,7 +1,7 @@
 //! Runs routine maintenance on a healthy system, as an operator would: compacts away old versions of the data, or rewrites the
 //! database. Meanwhile, the node may be slow or not answer, and clients may ask for a version that was just removed.
 
-use control::{Command, TELLS};
+use control::{Command, Node, TELLS};
 use rand::{SeedableRng, seq::IndexedRandom};
 use rand_pcg::Pcg64;
 use serde::{Deserialize, Serialize};
@@ -102,7 +102,7 @@ impl Fault for Maintenance {
     }
     choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
-        Ok(self.with_chores(view, seed)?.0)
+        Ok(self.with_chores(view, seed, view.nodes)?.0)
     }
     fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
         process::wants_leader(&self.at, has_leader, seed)
@@ -110,11 +110,12 @@ impl Fault for Maintenance {
 }
 
 impl Maintenance {
-    /// Returns the plan, and the chore of each of its nodes.
+    /// Returns the plan, and the chore of each of its nodes. A chore that has a destination goes to one of `to`.
     pub(crate) fn with_chores(
         &self,
         view: &View<'_>,
         seed: u64,
+        to: &[Node],
     ) -> Result<(Plan, Vec<String>), Skip> {
         let administration = view
             .system
@@ -129,9 +130,22 @@ impl Maintenance {
             let meant = |name: &String| self.chore.is_empty() || self.chore.contains(name);
             let mut chores = administration.chores(node);
             chores.retain(|chore| meant(&chore.name));
+            let ways = |name: &str| {
+                Vec::from_iter(
+                    to.iter()
+                        .filter_map(|to| Some((to, administration.chore_to(name, node, to)?))),
+                )
+            };
+            // A destination that the user has named must not be passed over.
+            chores.retain(|chore| {
+                view.nodes.iter().all(|it| to.contains(it)) || !ways(&chore.name).is_empty()
+            });
             let chore = chores
                 .choose(&mut rng)
                 .ok_or_else(|| Skip(format!("there is no such chore on {node}")))?;
+            let ways = ways(&chore.name);
+            let way = ways.choose(&mut rng);
+            let chore = way.map_or(chore, |it| &it.1);
             same_login(&[&chore.run, &chore.look, &Command::new(["true"]).root()])?;
             let (run, look) = (line(&chore.run)?, line(&chore.look)?);
             let mark = mark(view, node, seed);
@@ -140,7 +154,11 @@ impl Maintenance {
             };
             let probe = script(LOOK, &[&look]).idempotent();
             names.push(chore.name.clone());
-            words.push(format!("{} {node}", chore.name));
+            words.push(format!(
+                "{} {node}{}",
+                chore.name,
+                String::from_iter(way.map(|it| format!(" to {}", it.0)))
+            ));
             actions.push(Action {
                 node: node.name.clone(),
                 apply: script(APPLY, &[&look, &run, TELLS])

@@ -9,7 +9,7 @@
 
 use std::time::Duration;
 
-use control::{Command, Node};
+use control::{Command, Node, REFUSED};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -23,21 +23,25 @@ use crate::{
     plan::{About, Action, Expect, Fault, Leaders, Plan, Skip, View},
 };
 
-/// Records in a file that the member will be removed, and then requests the removal. Arguments: `MARK REMOVE`. `MARK` is the name
+/// Records in a file that the member will be removed, and then requests the removal. Arguments: `MARK REMOVE REFUSED`. `MARK` is the name
 /// of the file, which is unique to this fault and node. `REMOVE` is the shell command that requests the removal. The file is synced
-/// to disk, because the script `UNDO` needs it even if the node has lost power in the meantime.
+/// to disk, because the script `UNDO` needs it even if the node has lost power in the meantime. It is removed if
+/// the request ends with the status `REFUSED`.
 const APPLY: &str = r#"
 dir=/var/lib/schism-membership
 mkdir -p "$dir" && : >"$dir/$1" && sync -f "$dir/$1" || exit 1
 sh -c "$2"
+status=$?
+[ $status != "$3" ] || { rm -f "$dir/$1"; rmdir "$dir" 2>/dev/null; }
+exit $status
 "#;
-/// Completes the removal and adds the member again. Arguments: `MARK REMOVE ADD JOIN`. `MARK` and `REMOVE` are the same as for
+/// Completes the removal and adds the member again. Arguments: `MARK REMOVE ADD JOIN REFUSED`, of which three are those of
 /// `APPLY`. `ADD` is the shell command that makes the other members count the node as a member again. `JOIN` is the shell command
 /// that starts the node without its data.
 const UNDO: &str = r#"
 dir=/var/lib/schism-membership
 [ -e "$dir/$1" ] || exit 0
-sh -c "$2" && sh -c "$3" && sh -c "$4" || exit 1
+if sh -c "$2"; then sh -c "$3" && sh -c "$4"; else [ $? = "$5" ]; fi || exit 1
 rm -f "$dir/$1"
 rmdir "$dir" 2>/dev/null
 exit 0
@@ -105,7 +109,12 @@ impl Fault for Membership {
         let processes = process::controlled(view)?;
         let mut probes = Vec::new();
         let act = |node: &Node| {
-            let others: Vec<Node> = view.nodes.iter().filter(|n| *n != node).cloned().collect();
+            if !membership.can_leave(node) {
+                return Err(Skip(format!("{node} cannot leave and join")));
+            }
+            let mut others: Vec<Node> = view.nodes.iter().filter(|n| *n != node).cloned().collect();
+            // Some targets ask only the first, which must not have left itself.
+            others.sort_by_key(|it| view.busy.contains_key(&it.name));
             let remove = membership.remove(node, &others);
             let (add, join) = (membership.add(node, &others), membership.join(node));
             same_login(&[&remove, &add, &join, &Command::new(["true"]).root()])?;
@@ -127,8 +136,8 @@ impl Fault for Membership {
             ));
             Ok(Action {
                 node: node.name.clone(),
-                apply: script(APPLY, std::slice::from_ref(&remove)).deadline(removal),
-                undo: script(UNDO, &[remove, add, join])
+                apply: script(APPLY, &[remove.clone(), REFUSED.to_string()]).deadline(removal),
+                undo: script(UNDO, &[remove, add, join, REFUSED.to_string()])
                     .idempotent()
                     .deadline(REJOIN),
                 probe: process::state(processes, node, Expect::Anything),

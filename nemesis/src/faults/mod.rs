@@ -11,6 +11,7 @@ mod descriptors;
 mod disk;
 mod fill;
 mod freeze;
+pub(crate) mod grouped;
 mod kill;
 mod links;
 mod lose_unsynced;

@@ -41,15 +41,20 @@ impl Fault for MoveLeader {
         case.aims(&self.at);
         case.administration();
         let nodes = case.cluster.nodes();
-        let [one, .., other] = nodes else {
+        if nodes.len() < 2 {
             case.refuse(
                 "there is no other node that could lead",
                 "use two nodes or more",
             );
             return;
-        };
+        }
         let cannot = |a: &dyn control::Administration| {
-            a.move_leader(one, other).is_none() || a.leads(one).is_none()
+            let moves = |one| {
+                nodes
+                    .iter()
+                    .any(|other| one != other && a.move_leader(one, other).is_some())
+            };
+            !nodes.iter().any(|one| moves(one) && a.leads(one).is_some())
         };
         if case.system.administration().is_some_and(cannot) {
             case.refuse(

@@ -271,12 +271,20 @@ impl Fault for Packets {
         let aim = choice::draw(&self.at, defaults(view.has_leader, size), &mut rng);
         let effect = self.effect(view.own_links, &mut rng);
         let mut notes = Vec::new();
+        let (aim, far) = match aim.nodes().map(super::grouped::ends) {
+            Some((near, far)) => (Aim::Nodes(near), far),
+            None => (aim, None),
+        };
+        let is_far = |i: usize| {
+            far.as_ref()
+                .is_none_or(|it| it.contains(&view.nodes[i].name))
+        };
         let names = aimed(&aim, view, &mut rng, &mut notes)?;
         let at = |i: usize| names.contains(&view.nodes[i].name);
         let mut effects = Effects::new();
         for from in 0..size {
             for to in (0..size).filter(|to| *to != from) {
-                if at(to) || (at(from) && !self.one_way) {
+                if at(to) && is_far(from) || at(from) && is_far(to) && !self.one_way {
                     effects.insert((from, to), effect.clone());
                 }
             }
@@ -290,6 +298,8 @@ impl Fault for Packets {
             Kind::Packets,
             format!("{effect}, {way} {{{}}}", names.join(" ")),
         );
+        plan.what
+            .extend(far.map(|it| format!(", only on the links with {{{}}}", it.join(" "))));
         plan.nodes = names;
         plan.notes = notes;
         shaping::shape(plan, Layer::Packets, view, seed, &effects)

@@ -6,7 +6,7 @@ use history::fault::{LEADER, ONE_WAY};
 use rand::{RngExt, seq::SliceRandom};
 use rand_pcg::Pcg64;
 
-use super::{choice, links::Links};
+use super::{choice, grouped, links::Links};
 use crate::{
     at::Shape,
     plan::{Skip, View},
@@ -49,6 +49,11 @@ pub(super) fn drawn<'a>(
     rng: &mut Pcg64,
     notes: &mut Vec<String>,
 ) -> Result<Drawn<'a>, Skip> {
+    if let Shape::Nodes(names) = shape
+        && let (near, Some(far)) = grouped::ends(names)
+    {
+        return between(view, near, &far);
+    }
     let size = view.nodes.len();
     let mut order: Vec<&Node> = view.nodes.iter().collect();
     order.shuffle(rng);
@@ -189,6 +194,31 @@ pub(super) fn drawn<'a>(
         links,
         what,
         nodes,
+    })
+}
+
+/// Cuts only the links between two sets of nodes.
+fn between<'a>(view: &View<'a>, near: Vec<String>, far: &[String]) -> Result<Drawn<'a>, Skip> {
+    let mut order = Vec::from_iter(view.nodes);
+    order.sort_by_key(|it| !near.contains(&it.name));
+    let crosses =
+        |a: usize, b: usize| near.contains(&order[a].name) && far.contains(&order[b].name);
+    let links = Links::keeping(order.len(), |a, b| !crosses(a, b) && !crosses(b, a));
+    if links.cut().next().is_none() {
+        return Err(Skip("both ends are the same node".into()));
+    }
+    let far = Vec::from_iter(
+        far.iter()
+            .filter(|it| near != [it.as_str()])
+            .map(String::as_str),
+    );
+    let what = format!("between {{{}}} and {{{}}}", near.join(" "), far.join(" "));
+    Ok(Drawn {
+        order,
+        isolated: near.len(),
+        links,
+        what,
+        nodes: near,
     })
 }
 

@@ -6,8 +6,6 @@ use std::{
 };
 
 use history::fault::FaultId;
-use rand::{SeedableRng as _, seq::IndexedRandom as _};
-use rand_pcg::Pcg64;
 
 use super::Injector;
 use crate::FaultSpec;
@@ -53,8 +51,7 @@ impl Injector {
     ) -> T {
         let is_crowded = || self.registry.active().iter().any(|it| *it != fault);
         let attempt = Attempt {
-            // This is the first random choice of every plan.
-            aim: spec.aims().choose(&mut Pcg64::seed_from_u64(seed)).cloned(),
+            aim: spec.aim_for(seed),
             was_crowded: is_crowded(),
             was_cut_short: true,
             chores: Vec::new(),

@@ -7,11 +7,15 @@ use std::{
 };
 
 use history::fault::FaultId;
+use rand::SeedableRng as _;
+use rand_pcg::Pcg64;
 
 use super::Injector;
 use crate::{
     Among, Facts, FaultSpec,
+    faults::grouped::{self, Planner},
     plan::{Leaders, Plan, Skip, View},
+    scope::Scopes,
 };
 
 /// The reason why a fault is not injected.
@@ -36,13 +40,19 @@ impl Injector {
         (before, when): (Option<&Among>, Option<String>),
     ) -> Result<(Arc<Plan>, Among, Facts), Declined> {
         let has_leader = self.system.primaries().is_some();
+        let (mut scopes, aim) = (Scopes::of(&self.cluster, &*self.system), spec.aim_for(seed));
+        let is_flat = grouped::is_flat(spec.kind(), aim.as_deref(), &scopes);
         let wants = spec
             .fault()
             .wants_leader(self.cluster.nodes().len(), has_leader, seed);
-        let leaders = if wants {
-            self.leaders()
-        } else {
-            Leaders::NotAsked
+        let leaders = match aim {
+            Some(aim) if !is_flat && scopes.needs_leaders(&aim) => {
+                scopes = self.scopes(&aim).map_err(Declined::Anyway)?;
+                Leaders::Said(scopes.leaders.clone(), String::new())
+            }
+            None if !is_flat => self.leaders(),
+            _ if wants => self.leaders(),
+            _ => Leaders::NotAsked,
         };
         if let (FaultSpec::Upgrade(_) | FaultSpec::Maintenance(_), Some(upgrades)) =
             (spec, self.system.upgrades())
@@ -58,7 +68,7 @@ impl Injector {
             return Err(Declined::Anyway(format!("f{} is already active", fault.0)));
         }
         let busy = state.busy_for(spec.kind());
-        let (apart, tight) = state.apart(self.cluster.nodes().len());
+        let (apart, tight) = state.apart(&scopes.layout);
         let among = before.cloned().unwrap_or(Among { busy, apart, tight });
         let plan_among = |among: &Among| {
             let view = View {
@@ -77,10 +87,13 @@ impl Injector {
                 apart: &among.apart,
                 tight: among.tight,
             };
-            match spec {
-                FaultSpec::Maintenance(it) => it.with_chores(&view, seed),
-                _ => Ok((spec.fault().plan(&view, seed)?, Vec::new())),
+            Planner {
+                spec,
+                scopes: &scopes,
+                view: &view,
+                seed,
             }
+            .plan()
         };
         let (mut plan, chores) = plan_among(&among).map_err(|Skip(why)| {
             match !among.is_none() && plan_among(&Among::default()).is_ok() {
@@ -107,6 +120,29 @@ impl Injector {
         };
         state.enter(fault, &plan, facts.trouble);
         Ok((plan, among, facts))
+    }
+
+    /// Returns the groups, with the owner and the leaders if a target needs them. Waits up to `limits.leader` for missing leaders.
+    pub(crate) fn scopes(&self, aim: &str) -> Result<Scopes, String> {
+        let mut scopes = Scopes::of(&self.cluster, &*self.system);
+        if let Some(owners) = self.system.owners().filter(|_| scopes.needs_owner(aim)) {
+            let (workload, key) = (self.key_in_use)().ok_or("the clients have used no key yet")?;
+            let said = owners.owners(&self.cluster, workload, &key);
+            scopes.owners =
+                Some(said.map_err(|e| format!("the owner of the key {key} is not known: {e}"))?);
+        }
+        let until = Instant::now() + self.limits.leader;
+        while scopes.needs_leaders(aim) {
+            scopes.leaders = self.leading();
+            if scopes.nodes(aim, &mut Pcg64::seed_from_u64(0)).is_ok()
+                || Instant::now() >= until
+                || self.registry.closed()
+            {
+                break;
+            }
+            std::thread::sleep(Duration::from_millis(100));
+        }
+        Ok(scopes)
     }
 
     /// Asks the system repeatedly which nodes are leaders, until it names one, `limits.leader` has passed or the run is ending.

@@ -35,13 +35,13 @@ pub(super) enum Answer {
     Nothing(String),
 }
 
-/// Applies all actions at the same time. Returns the error messages, and the lines that the nodes have told for the record. Each
-/// message begins with the name of a node. What the nodes have lost is added to the `facts`.
+/// Applies all actions at the same time. Returns the errors, and the lines that the nodes have told for the record.
+/// What the nodes have lost is added to the `facts`.
 pub(super) fn apply(
     cluster: &Cluster,
     actions: &[Action],
     facts: &mut Facts,
-) -> (Vec<String>, Vec<String>) {
+) -> (Vec<Error>, Vec<String>) {
     let each = at_once(actions, |Action { node, apply, .. }| {
         let (remote, mut told, mut took) = (cluster.remote(node), Vec::new(), Vec::new());
         let done = remote.exec(apply).and_then(|output| {
@@ -61,11 +61,33 @@ pub(super) fn apply(
             told.extend(lines.take(LINES).map(line));
             remote.succeeded(apply, with_reason(output))
         });
-        (done.err().map(|error| error.to_string()), told, took)
+        (done.err(), told, took)
     });
     let (errors, told, took): (Vec<_>, Vec<_>, Vec<_>) = each.into_iter().collect();
     facts.takes.extend(took.concat());
     (errors.into_iter().flatten().collect(), told.concat())
+}
+
+pub(super) fn is_refusal(error: &Error) -> bool {
+    matches!(
+        error,
+        Error::Status {
+            status: control::REFUSED,
+            ..
+        }
+    )
+}
+
+/// Returns whether a command has missed its deadline, or has ended as `curl -m` and `timeout` do when they miss theirs.
+pub(super) fn is_timeout(error: &Error) -> bool {
+    matches!(
+        error,
+        Error::Deadline { .. }
+            | Error::Status {
+                status: 28 | 124,
+                ..
+            }
+    )
 }
 
 /// Lets the last line of a command's output stand for its complaint, if it has made none.

@@ -84,6 +84,9 @@ pub type Clock = Arc<dyn Fn() -> Nanos + Send + Sync>;
 /// A function that is called for every step.
 pub type OnStep = Arc<dyn Fn(&FaultEvent) + Send + Sync>;
 
+/// A function that returns a workload, and a key that its clients have just used.
+type KeyInUse = Box<dyn Fn() -> Option<(&'static str, String)> + Send + Sync>;
+
 /// The component that carries out orders. Threads can share it, and its methods block.
 pub struct Injector {
     cluster: Cluster,
@@ -97,6 +100,7 @@ pub struct Injector {
     /// The time that the limits get in addition while a node has no power.
     boot: Duration,
     calls: CallsSoFar,
+    key_in_use: KeyInUse,
     registry: Registry,
     attempts: Attempts,
     vigil: Vigil,
@@ -149,6 +153,7 @@ impl Injector {
                 heal_verify: usual.heal_verify + slack,
             },
             calls: Arc::new(|| (0, 0)),
+            key_in_use: Box::new(|| None),
             registry: Registry::default(),
             attempts: Attempts::default(),
             vigil: Vigil::default(),
@@ -168,6 +173,13 @@ impl Injector {
     /// Sets the function that counts the calls of clients. It is needed for faults that start after a certain number of calls.
     pub fn counting(mut self, calls: CallsSoFar) -> Self {
         self.calls = calls;
+        self
+    }
+
+    /// Sets the function that names a key in use, for faults that aim at its owner.
+    #[doc(hidden)]
+    pub fn following(mut self, key_in_use: KeyInUse) -> Self {
+        self.key_in_use = key_in_use;
         self
     }
 
@@ -392,8 +404,22 @@ impl Injector {
             self.vigil.hold(fault, &held);
         }
         let began = (self.clock)();
-        let (errors, told) = hands::apply(&self.cluster, &plan.actions, &mut facts);
+        let (mut errors, told) = hands::apply(&self.cluster, &plan.actions, &mut facts);
         self.disarm(fault);
+        let is_refused = plan.kind == Kind::Membership
+            && errors.len() == plan.actions.len()
+            && errors.iter().all(hands::is_refusal);
+        facts.timed_out = plan.kind == Kind::Maintenance
+            && !errors.is_empty()
+            && errors.iter().all(hands::is_timeout);
+        errors.retain(|_| !facts.timed_out);
+        let errors = Vec::from_iter(errors.iter().map(ToString::to_string));
+        if is_refused {
+            hands::at_once(&plan.actions, |action| self.settled(fault, action));
+            self.vigil.release(fault, (self.clock)(), &[]);
+            self.registry.leave(fault);
+            return self.not_injected(fault, &plan, began, "skipped", &errors.join("; "));
+        }
         let applied = errors.is_empty();
         if applied && ends == Ends::WhileApplied {
             self.vigil.release(fault, (self.clock)(), &[]);
@@ -411,6 +437,11 @@ impl Injector {
         }
 
         let verified = match dead.is_empty() {
+            true if facts.timed_out => {
+                let seen = "the request timed out, so its outcome is unknown".to_owned();
+                self.tell(fault, &plan, FaultStep::Verify, (self.clock)(), true, seen);
+                true
+            }
             true => {
                 let within = self.limits.verify + self.boot_time(plan.kind == Kind::Power);
                 self.look(fault, &plan, Phase::During, within).ok

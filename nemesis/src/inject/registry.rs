@@ -61,27 +61,41 @@ impl State {
             .iter()
             .find_map(|(fault, active)| Some((*fault, plan.both_want(&active.plan)?)))
     }
-    /// Returns a set and a flag, for a cluster of `size` nodes. The set has the nodes that active partitions have cut off from a
-    /// majority. The flag is true if a partition does more than cut off a minority. The cluster then has no node to spare for
+    /// Returns a set and a flag. The set has the nodes that active partitions have cut off from the majority of their
+    /// group. The flag is true if a partition does more than cut off a minority. The cluster then has no node to spare for
     /// another fault. For example, a ring partition sets the flag, because each node reaches only a bare majority.
-    pub(super) fn apart(&self, size: usize) -> (BTreeSet<String>, bool) {
+    pub(super) fn apart(&self, layout: &control::Layout) -> (BTreeSet<String>, bool) {
         let (mut apart, mut tight) = (BTreeSet::new(), false);
         let partitions = self
             .active
             .values()
             .filter(|a| a.plan.kind == Kind::Partition);
-        for Active { plan, .. } in partitions {
-            let members: usize = plan.sides.iter().map(Vec::len).sum();
-            let largest = plan.sides.iter().max_by_key(|side| side.len());
+        for (plan, group) in
+            partitions.flat_map(|it| layout.groups().iter().map(move |group| (&it.plan, group)))
+        {
+            let own = |nodes: &Vec<String>| {
+                Vec::from_iter(nodes.iter().filter(|it| group.has(it)).cloned())
+            };
+            let (sides, nodes, size) = (
+                Vec::from_iter(plan.sides.iter().map(own)),
+                own(&plan.nodes),
+                group.nodes.len(),
+            );
+            if sides.iter().any(|side| side.len() == size) || !group.keeps_data {
+                apart.extend(nodes);
+                continue;
+            }
+            let members: usize = sides.iter().map(Vec::len).sum();
+            let largest = sides.iter().max_by_key(|side| side.len());
             // If the sides together have more members than the cluster has nodes, the sides overlap, as in a bridge partition. In
             // that case, no side is isolated.
             match largest.filter(|side| side.len() > size / 2 && members == size) {
                 Some(largest) => {
-                    let others = plan.sides.iter().filter(|side| *side != largest);
+                    let others = sides.iter().filter(|side| *side != largest);
                     apart.extend(others.flatten().cloned());
                 }
-                None if plan.nodes.len() <= size.saturating_sub(1) / 2 => {
-                    apart.extend(plan.nodes.iter().cloned());
+                None if nodes.len() <= size.saturating_sub(1) / 2 => {
+                    apart.extend(nodes);
                 }
                 None => tight = true,
             }

@@ -188,7 +188,17 @@ impl Injector {
         let cue = &ambush.cue;
         let meant = match cue.node.as_deref().map(Aim::read) {
             Some(Aim::Leader) => Some(self.leading()),
-            Some(Aim::Nodes(names)) => Some(names),
+            Some(Aim::Nodes(names)) => {
+                let (aim, rng) = (
+                    names.join("+"),
+                    &mut rand::SeedableRng::seed_from_u64(fault.0.into()),
+                );
+                Some(
+                    self.scopes(&aim)
+                        .and_then(|it| it.nodes(&aim, rng))
+                        .unwrap_or_default(),
+                )
+            }
             _ => None,
         };
         let nodes = self.cluster.nodes().iter();
@@ -345,6 +355,8 @@ impl Injector {
                 .iter()
                 .map(|node| node.name.as_str())
                 .collect();
+            let group = self.cluster.layout().group_of(&there);
+            names.retain(|name| group.is_none_or(|it| it.has(name)));
             names.sort_by_key(|name| (**name != there, !reached.iter().any(|node| node == name)));
             names.truncate(names.len() / 2 + 1);
             spec = spec.moved(&Aim::Majority.write(), &names.join("+"));

@@ -1,5 +1,6 @@
 //! What a story has done to each node so far, and which node plays which part of a written story.
 
+use control::{Group, Layout};
 use history::fault::FaultId;
 
 use super::{Role, Step, Verb};
@@ -26,6 +27,8 @@ pub(super) struct Cast {
     /// The position of the leader, if it is known.
     pub(super) leader: Option<usize>,
     pub(super) steps: u32,
+    /// Equal nodes are one group.
+    pub(super) layout: Layout,
 }
 
 impl Cast {
@@ -38,7 +41,9 @@ impl Cast {
             has_played: false,
             returned: None,
         };
+        let names = Vec::from_iter(names);
         Self {
+            layout: Layout::from_iter([Group::new("", "", names.clone())]),
             members: names.into_iter().map(member).collect(),
             leader: None,
             steps: 0,
@@ -52,9 +57,37 @@ impl Cast {
             .collect()
     }
 
-    /// Returns whether a majority would be present without this many more nodes.
-    pub(super) fn can_spare(&self, more: usize) -> bool {
-        2 * self.present().len().saturating_sub(more) > self.members.len()
+    /// Returns whether every group would have its majority without one `more` node. Nodes that have left their group do not count.
+    pub(super) fn can_spare(&self, more: Option<usize>) -> bool {
+        let is =
+            |name: &str, nodes: &[usize]| nodes.iter().any(|at| self.members[*at].name == name);
+        let (mut present, removed) = (self.present(), self.removed());
+        present.retain(|at| Some(*at) != more);
+        let layout = self.layout.keeping(|it| !is(it, &removed));
+        layout
+            .groups()
+            .iter()
+            .all(|group| group.works_with(|it| is(it, &present)))
+    }
+
+    /// Returns the positions of the nodes that have left their group.
+    pub(super) fn removed(&self) -> Vec<usize> {
+        (0..self.members.len())
+            .filter(|at| matches!(self.members[*at].absent, Some((_, Verb::Grow))))
+            .collect()
+    }
+
+    /// Returns the positions of all nodes in the group of this one.
+    pub(super) fn mates(&self, at: usize) -> Vec<usize> {
+        let group = |at: usize| self.layout.group_of(&self.members[at].name);
+        (0..self.members.len())
+            .filter(|it| group(*it) == group(at))
+            .collect()
+    }
+
+    /// Returns the name under which a written story means a node.
+    pub(super) fn part(&self, at: usize) -> String {
+        self.members[at].part.clone()
     }
 
     pub(super) fn is_whole(&self) -> bool {
@@ -69,7 +102,9 @@ impl Cast {
     /// Returns a step with the name and the present role of this node.
     pub(super) fn step(&self, verb: Verb, at: usize) -> Step {
         let has_role = verb.kind().is_some() && self.members.len() > 1;
-        let leader = self.leader.filter(|_| has_role);
+        let leader = self
+            .leader
+            .filter(|it| has_role && self.mates(at).contains(it));
         let role = leader.map(|it| {
             if it == at {
                 Role::Leader
@@ -91,7 +126,7 @@ impl Cast {
         let verb = &written.verb;
         let is_meant = |member: &Member| Some(&member.part) == written.node.as_ref();
         let named = self.members.iter().position(is_meant);
-        if matches!(verb, Verb::Start | Verb::Heal) {
+        if matches!(verb, Verb::Start | Verb::Heal | Verb::Grow) {
             let ends = |at: &usize| {
                 let (member, is_any) = (&self.members[*at], written.node.is_none());
                 (is_any || is_meant(member)) && member.absent.iter().any(|(_, end)| end == verb)
@@ -107,7 +142,11 @@ impl Cast {
             _ => true,
         };
         let is_new = |at: &usize| !self.members[*at].has_played;
-        let mut fitting = self.present().into_iter().filter(fits);
+        let mates = named.or(self.leader).map(|at| self.mates(at));
+        let mut fitting = self
+            .present()
+            .into_iter()
+            .filter(|at| fits(at) && mates.as_ref().is_none_or(|it| it.contains(at)));
         let at = match named {
             None if written.node.is_none() => fitting.next(),
             Some(at) if !fits(&at) && is_new(&at) => fitting.find(is_new).or(named),
@@ -150,7 +189,8 @@ impl Cast {
         match step.verb {
             Verb::Stop | Verb::Kill => member.absent = Some((fault, Verb::Start)),
             Verb::Cut => member.absent = Some((fault, Verb::Heal)),
-            Verb::Start | Verb::Heal | Verb::Replace => {
+            Verb::Shrink => member.absent = Some((fault, Verb::Grow)),
+            Verb::Start | Verb::Heal | Verb::Replace | Verb::Grow => {
                 (member.absent, member.is_behind, member.returned) = (None, false, Some(now));
             }
             _ => {}

@@ -17,13 +17,14 @@ use rand_pcg::Pcg64;
 
 use super::{
     Role, Step, Story, Told, Verb,
+    groups::Groups,
     network::{Network, between, heal},
-    step::ALL,
     tactics::{Means, Tactic, Tactician},
 };
 use crate::{
     Faults, Injector, Order, Progress, Switch,
     inject::at_once,
+    scope::ALL,
     switch::{Link, Rule},
 };
 
@@ -55,6 +56,9 @@ pub struct Director<'a> {
     /// Returns the number of writes that have succeeded.
     written: &'a dyn Fn() -> u64,
     pub(super) network: Network<'a>,
+    pub(super) groups: Groups,
+    /// The nodes among which a leader is looked for: the group of the present episode.
+    pub(super) focus: Vec<usize>,
     tactician: Option<Tactician>,
     due: VecDeque<Step>,
     /// The name under which the steps mean each node.
@@ -85,7 +89,10 @@ impl<'a> Director<'a> {
         is_over: &'a (dyn Fn() -> bool + Sync),
         written: &'a dyn Fn() -> u64,
     ) -> Result<Self, String> {
-        let network = Network::new(injector, switch);
+        let (network, groups) = (
+            Network::new(injector, switch),
+            Groups::new(injector, story)?,
+        );
         let (tactician, due) = match story {
             Story::Written(steps) => (None, steps.clone().into()),
             Story::Drawn(walk) => {
@@ -102,25 +109,14 @@ impl<'a> Director<'a> {
                         && super::detention::can_detain(injector.subject().0),
                 };
                 (
-                    Some(Tactician::new(walk, network.names.clone(), means, seed)?),
+                    Some(
+                        Tactician::new(walk, network.names.clone(), means, seed)?
+                            .among(groups.arenas()),
+                    ),
                     VecDeque::new(),
                 )
             }
         };
-        for step in &due {
-            let mut names = step
-                .node
-                .iter()
-                .chain(&step.others)
-                .flat_map(|it| it.split('+'));
-            if let Some(name) =
-                names.find(|name| *name != ALL && !network.names.iter().any(|it| it == name))
-            {
-                return Err(format!(
-                    "the step `{step}` names {name:?}, which is no node of this cluster"
-                ));
-            }
-        }
         // An election shows only against the leader before it.
         let mut looks = due.iter().map(|it| &it.verb);
         let first = looks.find(|it| matches!(it, Verb::Episode(_) | Verb::Elect));
@@ -135,6 +131,8 @@ impl<'a> Director<'a> {
             faults,
             is_over,
             written,
+            focus: (0..parts.len()).collect(),
+            groups,
             network,
             tactician,
             due,
@@ -187,6 +185,7 @@ impl<'a> Director<'a> {
             fault: None,
             calls: Vec::new(),
             leader: Some(self.network.names[leader].clone()),
+            group: self.groups.name(leader),
         })
     }
 
@@ -228,18 +227,29 @@ impl<'a> Director<'a> {
         self.started.is_some()
     }
 
-    /// Returns the positions of the nodes whose servers were neither ended nor paused.
+    /// Returns the positions of the nodes whose servers were neither ended, paused nor removed.
     pub fn running(&self) -> Vec<usize> {
         let runs = |at: &usize| {
-            [Verb::Start, Verb::Resume]
+            [Verb::Start, Verb::Resume, Verb::Grow]
                 .iter()
                 .all(|it| !self.lasting.contains_key(&(it.word(), *at)))
         };
         (0..self.parts.len()).filter(runs).collect()
     }
 
-    /// Returns the most of these nodes that run and hear each other.
+    /// Returns the positions of the nodes that have left their group.
+    #[doc(hidden)]
+    pub fn removed(&self) -> Vec<usize> {
+        self.lasting
+            .keys()
+            .filter(|it| it.0 == Verb::Grow.word())
+            .map(|it| it.1)
+            .collect()
+    }
+
+    /// Returns the most nodes that run and hear each other, of these and of the other groups.
     pub fn connected(&self, nodes: &[usize]) -> Vec<usize> {
+        let nodes = self.groups.with_outsiders(nodes);
         let (mut groups, running) = (self.network.groups(), self.running());
         groups
             .iter_mut()
@@ -279,6 +289,22 @@ impl<'a> Director<'a> {
         (0..self.parts.len()).filter(is_meant).collect()
     }
 
+    /// Returns the positions of the nodes that a step means by these names, which may be those of roles and groups.
+    fn meant(&mut self, verb: &Verb, names: Option<&str>) -> Result<Vec<usize>, String> {
+        let mut nodes = self.playing(names);
+        for name in names.iter().flat_map(|it| it.split('+')) {
+            if name != ALL && !self.groups.scopes.is_plain(name) {
+                nodes.extend(
+                    self.groups
+                        .resolve(self.injector, verb, name, &mut self.rng)?,
+                );
+            }
+        }
+        nodes.sort_unstable();
+        nodes.dedup();
+        Ok(nodes)
+    }
+
     /// Lets a node play the part with this name from now on.
     fn cast(&mut self, at: usize, name: Option<&str>) -> Vec<usize> {
         if let Some(other) = self.parts.iter().position(|it| Some(it.as_str()) == name) {
@@ -288,9 +314,13 @@ impl<'a> Director<'a> {
     }
 
     /// Returns the nodes of a step, which may first have to be found.
-    fn nodes(&mut self, step: &Step, others: &[usize]) -> Result<Vec<usize>, String> {
+    fn nodes(
+        &mut self,
+        step: &Step,
+        mut named: Vec<usize>,
+        others: &[usize],
+    ) -> Result<Vec<usize>, String> {
         let (name, role) = (step.node.as_deref(), step.role);
-        let mut named = self.playing(name);
         if step.verb == Verb::Elect {
             let leader = self.elect(others)?;
             return Ok(self.cast(leader, name));
@@ -303,16 +333,27 @@ impl<'a> Director<'a> {
             self.parts.clone_from(&self.network.names);
             self.started = None;
         }
+        if begins || name.is_some() {
+            self.focus = Some(self.groups.around(&named))
+                .filter(|it| it.len() > 1)
+                .unwrap_or(self.playing(None));
+        }
+        let among = Vec::from_iter(
+            self.running()
+                .into_iter()
+                .filter(|at| self.focus.contains(at)),
+        );
         self.network.filter()?;
-        let leader = self.find_leader(&self.running()).unwrap_or_else(|| {
+        let leader = self.find_leader(&among).unwrap_or_else(|| {
             let why = "the system named no leader, so one was guessed from the traffic";
             match begins {
                 true => self.progress().spare(why),
                 false => self.progress().miss(why),
             }
-            self.infer(&self.running(), self.failover() / 2)
+            self.infer(&among, self.failover() / 2)
         });
-        named.extend(self.running());
+        named.extend(among);
+        named.retain(|at| self.groups.name(*at) == self.groups.name(leader));
         let follower = named
             .into_iter()
             .find(|at| *at != leader && role == Some(Role::Follower));
@@ -325,8 +366,26 @@ impl<'a> Director<'a> {
     /// Carries out a step, except for its calls. Returns it with the positions of its nodes, or an error if the state of a node is in doubt.
     pub fn act(&mut self, mut step: Step) -> Result<(Told, Vec<usize>), String> {
         let at = self.injector.now();
-        let mut others = self.playing(step.others.as_deref());
-        let nodes = self.nodes(&step, &others)?;
+        let ends = [&step.node, &step.others].map(|it| self.meant(&step.verb, it.as_deref()));
+        let (named, mut others) = match ends {
+            [Ok(named), Ok(others)] => (named, others),
+            [Err(why), _] | [_, Err(why)] => {
+                self.progress().miss(why);
+                return Ok((
+                    Told {
+                        at,
+                        step,
+                        fault: None,
+                        calls: Vec::new(),
+                        leader: None,
+                        group: None,
+                    },
+                    Vec::new(),
+                ));
+            }
+        };
+        let nodes = self.nodes(&step, named, &others)?;
+        let written = self.groups.is_fleeting(&step).then(|| step.clone());
         let spell = |nodes: &[usize]| match nodes.len() == self.parts.len() && nodes.len() > 1 {
             true => ALL.to_owned(),
             false => self.network.named(nodes).join("+"),
@@ -350,6 +409,10 @@ impl<'a> Director<'a> {
         let fault = self
             .carry_out(&step, &nodes, &links)
             .map_err(|why| format!("`{step}` failed: {why}"))?;
+        let (step, group) = (
+            written.unwrap_or(step),
+            self.reported.and_then(|at| self.groups.name(at)),
+        );
         let leader = self
             .reported
             .take()
@@ -361,6 +424,7 @@ impl<'a> Director<'a> {
                 fault,
                 calls: Vec::new(),
                 leader,
+                group,
             },
             nodes,
         ))
@@ -386,7 +450,16 @@ impl<'a> Director<'a> {
             Verb::Heal if step.node.is_none() => self.network.heal(),
             Verb::Heal => self.network.set(links, Rule::Open, None),
             Verb::Wait(time) => self.sleep(time.of(self.failover())),
-            Verb::Settle => self.heal_all()?,
+            Verb::Settle => self.settle()?,
+            Verb::Shrink => {
+                return nodes
+                    .iter()
+                    .try_fold(None, |_, at| self.begin(step, &[*at], &Verb::Grow));
+            }
+            Verb::Grow if self.removed().iter().all(|at| !nodes.contains(at)) => {
+                self.progress().miss("no such node had been removed")
+            }
+            Verb::Grow => self.grow(nodes)?,
             Verb::Start | Verb::Resume | Verb::Restore => self.end(&step.verb, nodes)?,
             Verb::Stop | Verb::Kill | Verb::Power => return self.begin(step, nodes, &Verb::Start),
             Verb::Pause => return self.begin(step, nodes, &Verb::Resume),
@@ -539,8 +612,19 @@ impl<'a> Director<'a> {
         Some(fault)
     }
 
-    /// Ends all faults, and waits for the operators.
+    /// Adds those of the nodes that were removed, one after the other.
+    fn grow(&mut self, nodes: &[usize]) -> Result<(), String> {
+        nodes
+            .iter()
+            .try_for_each(|at| self.end(&Verb::Grow, &[*at]))
+    }
+
+    /// Ends all faults, waits for the operators, and adds the nodes that were removed.
     pub fn heal_all(&mut self) -> Result<(), String> {
+        self.settle().and(self.grow(&self.removed()))
+    }
+
+    fn settle(&mut self) -> Result<(), String> {
         self.network.heal();
         let mut results = vec![self.network.filter()];
         results.extend(

@@ -15,19 +15,26 @@ use crate::switch::Rule;
 const PATIENCE: u32 = 4;
 
 impl Director<'_> {
-    /// Asks which nodes claim to lead. The answer may take long, because a node is paused or has no majority.
+    /// Asks which nodes in focus claim to lead. The answer may take long, because a node is paused or has no majority.
     fn ask(&self) -> Option<mpsc::Receiver<Vec<usize>>> {
         let (cluster, system) = self.injector.subject();
         system.primaries()?;
         let (cluster, system, (tell, told)) =
             (cluster.clone(), Arc::clone(system), mpsc::channel());
+        let focus = self.focus.clone();
         self.injector.aside(move || {
             let said = system
                 .primaries()
                 .and_then(|it| it.primaries(&cluster).ok());
             let place =
                 |node: &control::Node| cluster.nodes().iter().position(|it| it.name == node.name);
-            let _ = tell.send(said.iter().flatten().filter_map(place).collect());
+            let _ = tell.send(
+                said.iter()
+                    .flatten()
+                    .filter_map(place)
+                    .filter(|at| focus.contains(at))
+                    .collect(),
+            );
         });
         Some(told)
     }
@@ -111,7 +118,9 @@ impl Director<'_> {
 
     /// Connects a group until one of its nodes newly leads, and returns that node. What it sends from then on is held.
     pub(super) fn elect(&mut self, group: &[usize]) -> Result<usize, String> {
-        let links = between(group, group);
+        let voters = self.groups.with_outsiders(group);
+        let links = between(&voters, &voters);
+        self.focus = self.groups.around(group);
         let (began, is_fair) = (
             Instant::now(),
             self.network.switch.is_some() && !self.has_restarted(),
@@ -145,8 +154,9 @@ impl Director<'_> {
     /// gets out. If that answer takes so long that it would spoil the election, the pieces pass without it. Returns the leader,
     /// and whether it is [news](Self::is_news).
     fn await_leader(&mut self, group: &[usize]) -> Result<Option<(usize, bool)>, String> {
+        let voters = self.groups.with_outsiders(group);
         let (links, switch, time) = (
-            between(group, group),
+            between(&voters, &voters),
             self.network.switch.clone(),
             self.failover(),
         );

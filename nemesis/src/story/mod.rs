@@ -9,6 +9,7 @@ mod cast;
 mod detention;
 mod director;
 mod election;
+mod groups;
 mod network;
 mod step;
 mod tactics;
@@ -148,10 +149,15 @@ impl Story {
 /// Returns the names of the chores that a story may draw.
 fn chores(injector: &Injector, faults: &Faults) -> Vec<String> {
     let (cluster, system) = injector.subject();
+    let nodes = if cluster.layout().is_empty() {
+        &cluster.nodes()[..1]
+    } else {
+        cluster.nodes()
+    };
     let chores = system
         .administration()
         .into_iter()
-        .flat_map(|it| it.chores(&cluster.nodes()[0]));
+        .flat_map(|it| nodes.iter().flat_map(|node| it.chores(node)));
     let mut chores = BTreeSet::from_iter(chores.map(|chore| chore.name));
     if let FaultSpec::Maintenance(it) = defined(Kind::Maintenance, faults) {
         chores.retain(|name| it.chore.is_empty() || it.chore.contains(name));

@@ -5,13 +5,10 @@ use std::{fmt, str::FromStr, time::Duration};
 use serde::{Deserialize, Deserializer, Serialize, de};
 
 use super::defined;
-use crate::{FaultSpec, Faults, Kind, Time, TimeRange, Trouble, Wrong};
+use crate::{FaultSpec, Faults, Kind, Time, TimeRange, Trouble, Wrong, scope::ALL};
 
 /// The largest number of calls in a step.
 const MOST: u32 = 100_000;
-
-/// The word for all nodes.
-pub(super) const ALL: &str = "all";
 
 /// The word that limits a step to one connection of each link.
 const BUSIEST: &str = "busiest";
@@ -145,6 +142,10 @@ pub enum Verb {
     Flood,
     /// Delays what clients send to a node on their present connections, while new ones work.
     Detain,
+    /// Removes a member from its group, which then has a smaller majority.
+    Shrink,
+    /// Adds a node that was removed, without data.
+    Grow,
 }
 
 /// The part that a node plays when a step begins.
@@ -168,7 +169,7 @@ pub struct Step {
     pub role: Option<Role>,
     /// The name of its node. In episodes, it may also be `n1+n2` or `all`.
     pub node: Option<String>,
-    /// The nodes at the other ends of its links, or those that elect.
+    /// The nodes at the other ends of its links, those that elect, or the destination of a chore.
     pub others: Option<String>,
     /// Whether only the links to the others are meant, and not those from them.
     pub is_one_way: bool,
@@ -177,7 +178,7 @@ pub struct Step {
 }
 
 /// The verbs that no further word belongs to.
-const PLAIN: [Verb; 26] = [
+const PLAIN: [Verb; 28] = [
     Verb::Write,
     Verb::Stop,
     Verb::Kill,
@@ -204,6 +205,8 @@ const PLAIN: [Verb; 26] = [
     Verb::Restore,
     Verb::Flood,
     Verb::Detain,
+    Verb::Shrink,
+    Verb::Grow,
 ];
 
 impl Verb {
@@ -244,6 +247,8 @@ impl Verb {
             Self::Restore => "restore",
             Self::Flood => "flood",
             Self::Detain => "detain",
+            Self::Shrink => "shrink",
+            Self::Grow => "grow",
         }
     }
 
@@ -265,7 +270,7 @@ impl Verb {
             Self::Clock(_) => Some(Kind::WrongClock),
             Self::Stall => Some(Kind::Disk),
             Self::Chore(_) => Some(Kind::Maintenance),
-            Self::Replace => Some(Kind::Membership),
+            Self::Replace | Self::Shrink => Some(Kind::Membership),
             Self::Lead => Some(Kind::MoveLeader),
             _ => None,
         }
@@ -310,6 +315,8 @@ impl Step {
             | Verb::Cut
             | Verb::Chore(_)
             | Verb::Replace
+            | Verb::Shrink
+            | Verb::Grow
             | Verb::Lead => is_single,
             _ => false,
         }
@@ -332,7 +339,13 @@ impl Step {
 
     /// Returns the fault that the step injects, with the other options that it has in `faults`.
     pub(super) fn fault(&self, faults: &Faults) -> Option<FaultSpec> {
-        let mut fault = defined(self.verb.kind()?, faults).aimed(&self.node);
+        let aim = match (&self.verb, &self.node, &self.others) {
+            (Verb::Chore(_), Some(from), Some(to)) => {
+                Some(format!("{from}{}{to}", crate::scope::BETWEEN))
+            }
+            _ => self.node.clone(),
+        };
+        let mut fault = defined(self.verb.kind()?, faults).aimed(aim);
         match (&mut fault, &self.verb) {
             (FaultSpec::Maintenance(all), Verb::Chore(name)) => all.chore = vec![name.clone()],
             (FaultSpec::WrongClock(it), Verb::Clock(how)) => {
@@ -405,6 +418,7 @@ impl FromStr for Step {
             );
         let joints: &[&str] = match step.verb {
             Verb::Elect => &["among"],
+            Verb::Chore(_) => &["to"],
             _ if of_links => &["to", "and"],
             _ => &[],
         };
@@ -414,7 +428,7 @@ impl FromStr for Step {
         if !matches!(step.verb, Verb::Settle | Verb::Load | Verb::Wait(_)) {
             let has_role = !matches!(
                 step.verb,
-                Verb::Start | Verb::Heal | Verb::Resume | Verb::Elect
+                Verb::Start | Verb::Heal | Verb::Resume | Verb::Elect | Verb::Grow
             );
             let mut roles = [Role::Leader, Role::Follower]
                 .into_iter()

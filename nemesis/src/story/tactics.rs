@@ -73,7 +73,10 @@ pub(super) struct Tactician {
     options: Walk,
     /// Whether the system has kept a leader that was cut off, so that only a crash can replace it.
     pub(super) must_crash: bool,
+    /// The nodes of the group in which the episode plays.
     names: Vec<String>,
+    /// The groups, which take turns, and all nodes. Both are empty if there is one group.
+    arenas: (Vec<Vec<String>>, Vec<String>),
     kinds: Vec<Kind>,
     chores: Vec<String>,
     round: Vec<(Tactic, &'static str)>,
@@ -128,6 +131,7 @@ impl Tactician {
             options: options.clone(),
             must_crash: false,
             names,
+            arenas: Default::default(),
             kinds,
             chores,
             round,
@@ -138,7 +142,34 @@ impl Tactician {
         })
     }
 
+    /// Lets each episode play in one of these groups.
+    pub(super) fn among(mut self, groups: Vec<Vec<String>>) -> Self {
+        if groups != [&self.names[..]] {
+            self.arenas = (groups, self.names.clone());
+        }
+        self
+    }
+
+    /// Lets the nodes that a step connects reach the other groups too.
+    fn admit_outsiders(&mut self) {
+        let outside = self.arenas.1.iter().filter(|it| !self.names.contains(it));
+        let outside = String::from_iter(outside.map(|it| format!("+{it}")));
+        for step in &mut self.steps {
+            if matches!(step.verb, super::Verb::Trickle(_))
+                || step.others.is_some() && step.others == step.node
+            {
+                step.node
+                    .iter_mut()
+                    .chain(&mut step.others)
+                    .for_each(|it| it.push_str(&outside));
+            }
+        }
+    }
+
     pub(super) fn episode(&mut self) -> Vec<Step> {
+        if !self.arenas.0.is_empty() {
+            self.names = self.pick(&self.arenas.0.clone());
+        }
         if self.left.is_empty() {
             self.left.clone_from(&self.round);
             self.left.shuffle(&mut self.rng);
@@ -150,7 +181,7 @@ impl Tactician {
             tactic,
             Tactic::Chain | Tactic::Late | Tactic::Clock | Tactic::Stall
         );
-        let (tactic, name) = if needs_election && self.must_crash {
+        let (tactic, name) = if needs_election && self.must_crash || self.names.len() < 3 {
             (Tactic::Plain, ROUND[0].1)
         } else {
             (tactic, name)
@@ -176,6 +207,7 @@ impl Tactician {
         }
         self.maybe(0.3, "reset all");
         self.say("settle");
+        self.admit_outsiders();
         std::mem::take(&mut self.steps)
     }
 
@@ -249,7 +281,10 @@ impl Tactician {
         self.say(&format!(
             "cut {leader}; send 2 {leader}; measure {rest}; read {leader}"
         ));
-        self.maybe(f64::from(self.options.majority), &format!("write {rest}"));
+        self.maybe(
+            f64::from(self.options.majority && self.names.len() > 2),
+            &format!("write {rest}"),
+        );
     }
 
     /// Lets the leader crash while some followers lack its last writes.

@@ -11,7 +11,8 @@ pub struct Tally {
     pub episodes: BTreeMap<String, u64>,
     /// How often the system has named another leader than before.
     pub changes: u64,
-    leader: Option<String>,
+    /// The last leader of each group.
+    leaders: BTreeMap<Option<String>, String>,
 }
 
 impl Tally {
@@ -22,8 +23,8 @@ impl Tally {
         }
         if let Some(leader) = &told.leader {
             self.changes += u64::from(
-                self.leader
-                    .replace(leader.clone())
+                self.leaders
+                    .insert(told.group.clone(), leader.clone())
                     .is_some_and(|it| it != *leader),
             );
         }

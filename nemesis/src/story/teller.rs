@@ -5,8 +5,11 @@ use std::collections::VecDeque;
 use history::{Nanos, Outcome, fault::FaultId};
 use serde::{Deserialize, Serialize};
 
-use super::{Role, Step, Story, Verb, cast::Cast, walk::Walker};
+use super::{Role, Step, Story, Verb, cast::Cast, groups::Groups, walk::Walker};
 use crate::{Coverage, Faults, Injector, Order, Progress};
+
+/// The number of steps after which a story turns to the leader of another group.
+const TURN: u32 = 12;
 
 /// A step that was carried out: a line of `story.jsonl`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +28,9 @@ pub struct Told {
     /// The leader, if the step is of an episode, and the system has named one during it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader: Option<String>,
+    /// The group that it leads, if there are several.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
 }
 
 impl Told {
@@ -37,6 +43,7 @@ pub struct Teller<'a> {
     injector: &'a Injector,
     faults: &'a Faults,
     cast: Cast,
+    groups: Groups,
     walker: Option<Walker>,
     written: VecDeque<Step>,
     /// The steps that the last written one stands for.
@@ -57,7 +64,11 @@ impl<'a> Teller<'a> {
         seed: u64,
     ) -> Result<Self, String> {
         let (cluster, system) = injector.subject();
-        let cast = Cast::new(cluster.nodes().iter().map(|node| node.name.clone()));
+        let (mut cast, groups) = (
+            Cast::new(cluster.nodes().iter().map(|node| node.name.clone())),
+            Groups::new(injector, story)?,
+        );
+        cast.layout = groups.scopes.layout.clone();
         let (walker, written) = match story {
             Story::Written(steps) => (None, steps.clone()),
             Story::Drawn(walk) => {
@@ -70,10 +81,6 @@ impl<'a> Teller<'a> {
             }
         };
         for step in &written {
-            let is_known = |name: &String| cast.members.iter().any(|it| it.name == *name);
-            if !step.node.as_ref().is_none_or(is_known) {
-                return Err(format!("the step `{step}` names no node of this cluster"));
-            }
             if step.role.is_some() && system.primaries().is_none() {
                 let name = system.name();
                 return Err(format!(
@@ -85,6 +92,7 @@ impl<'a> Teller<'a> {
             injector,
             faults,
             cast,
+            groups,
             walker,
             written: written.into(),
             bound: VecDeque::new(),
@@ -106,17 +114,31 @@ impl<'a> Teller<'a> {
         if self.bound.is_empty() {
             let (members, asks) = (&self.cast.members, self.has_majority());
             let leaders = Vec::from_iter(asks.then(|| self.injector.leading())).concat();
-            let mut present = self.cast.present().into_iter();
-            self.cast.leader = present.find(|at| leaders.contains(&members[*at].name));
+            let mut leading = self.cast.present();
+            leading.retain(|at| leaders.contains(&members[*at].name));
+            if !self.groups.scopes.is_one_group() && !leading.is_empty() {
+                let turn = (self.cast.steps / TURN) as usize % leading.len();
+                leading.rotate_left(turn);
+                let named = self
+                    .written
+                    .front()
+                    .and_then(|it| self.cast.layout.group_of(it.node.as_ref()?));
+                leading.retain(|at| named.is_none_or(|it| it.has(&members[*at].name)));
+            }
+            self.cast.leader = leading.first().copied();
             self.leaders = leaders;
         }
         if let Some(walker) = &mut self.walker {
             return walker.next(&self.cast);
         }
         while self.bound.is_empty() {
-            let written = self.written.pop_front()?;
-            self.bound = self.cast.bind(&written).into();
+            let Some(written) = self.written.pop_front() else {
+                // The end of the run would let all join at once, which few systems allow.
+                let rest = self.cast.bind(&Step::of(Verb::Grow));
+                return rest.into_iter().next().filter(|_| self.has_majority());
+            };
             self.progress.begin();
+            self.bound = self.bind(&written).into();
             match self.bound.front() {
                 Some(step) => self.check_role(written.role, step),
                 None if self.cast.is_so(&written) => self.progress.spare("that was so already"),
@@ -127,6 +149,50 @@ impl<'a> Teller<'a> {
             }
         }
         self.bound.pop_front()
+    }
+
+    /// Returns the steps that a written one stands for: one for each node, if it names a role or a group.
+    fn bind(&mut self, written: &Step) -> Vec<Step> {
+        let Some(aim) = written
+            .node
+            .as_ref()
+            .filter(|it| !self.groups.scopes.is_plain(it))
+        else {
+            return self.cast.bind(written);
+        };
+        let rng = &mut rand::SeedableRng::seed_from_u64(self.seed ^ u64::from(self.cast.steps));
+        let nodes = self.groups.resolve(self.injector, &written.verb, aim, rng);
+        let nodes = nodes
+            .inspect_err(|why| self.progress.miss(why))
+            .unwrap_or_default();
+        if let Some(leader) = self
+            .groups
+            .around(&nodes)
+            .into_iter()
+            .find(|at| self.leaders.contains(&self.cast.members[*at].name))
+        {
+            self.cast.leader = Some(leader);
+        }
+        let each = nodes.into_iter().flat_map(|at| {
+            let node = Some(self.cast.part(at));
+            self.cast.bind(&Step {
+                node,
+                role: None,
+                ..written.clone()
+            })
+        });
+        let fitting = each.filter(|it| written.role.is_none() || it.role == written.role);
+        let is_single =
+            written.role.is_some() || matches!(written.verb, Verb::Chore(_) | Verb::Lead);
+        fitting
+            .take(if is_single { 1 } else { usize::MAX })
+            .collect()
+    }
+
+    /// Returns the positions of the nodes that have left their group.
+    #[doc(hidden)]
+    pub fn removed(&self) -> Vec<usize> {
+        self.cast.removed()
     }
 
     /// Notes if the node of a step lacks the role that was written.
@@ -153,7 +219,10 @@ impl<'a> Teller<'a> {
             Outcome::Ok(_) => Ok(()),
             Outcome::Fail(why) | Outcome::Info(why) => Err(format!("`{step}` failed: {why}")),
         };
-        let stays = matches!(step.verb, Verb::Stop | Verb::Kill | Verb::Cut);
+        let stays = matches!(
+            step.verb,
+            Verb::Stop | Verb::Kill | Verb::Cut | Verb::Shrink
+        );
         let spec = step.fault(self.faults);
         let injects = spec.is_some();
         if let Some(spec) = spec {
@@ -181,6 +250,7 @@ impl<'a> Teller<'a> {
             fault,
             calls,
             leader: None,
+            group: None,
         }))
     }
 
@@ -197,7 +267,7 @@ impl<'a> Teller<'a> {
 
     /// Returns whether the nodes that are present are a majority.
     pub fn has_majority(&self) -> bool {
-        self.cast.can_spare(0)
+        self.cast.can_spare(None)
     }
 
     /// Returns the sequences of steps that were drawn.

@@ -48,7 +48,7 @@ impl Walker {
     /// Returns the next step, or `None` at the end of the story.
     pub(super) fn next(&mut self, cast: &Cast) -> Option<Step> {
         self.options.steps = self.options.steps.checked_sub(1)?;
-        let had_majority = std::mem::replace(&mut self.had_majority, cast.can_spare(0));
+        let had_majority = std::mem::replace(&mut self.had_majority, cast.can_spare(None));
         let mut choices = self.choices(cast);
         // A full healing would hide that a majority cannot go on alone.
         let is_due =
@@ -88,7 +88,7 @@ impl Walker {
         };
         let when = |is_so: bool, factor: f64| if is_so { factor } else { 1.0 };
         let only = |is_so: bool| f64::from(u8::from(is_so));
-        let (serves, is_whole, size) = (cast.can_spare(0), cast.is_whole(), cast.members.len());
+        let (serves, is_whole, size) = (cast.can_spare(None), cast.is_whole(), cast.members.len());
         let calls = only(serves && !["calls", "write"].contains(&&*self.last[1]));
         for count in CALLS {
             add("", 4.0 * calls, Step::of(Verb::Calls(count)));
@@ -101,11 +101,6 @@ impl Walker {
         let has_heir = cast.present().iter().any(is_heir);
         let must_elect = has_heir && !self.kinds.contains(&Kind::MoveLeader);
         let is_teaching = cast.leader.is_some_and(|at| cast.has_just_recovered(at));
-        // A system without the promise may need an operator after the loss of its majority.
-        let leave = match cast.can_spare(1) || size == 1 {
-            true => 1.0,
-            false => only(self.options.majority) * if serves { 0.2 } else { 0.4 },
-        };
         for (at, member) in cast.members.iter().enumerate() {
             if let Some((_, end)) = &member.absent {
                 let whose = if member.is_behind { "behind" } else { "" };
@@ -117,13 +112,22 @@ impl Walker {
             let role = if leads { "leader" } else { "follower" };
             let whose = format!("{}{role}", if is_fresh { "recovered " } else { "" });
             let pupil = when(is_teaching && is_whole && !leads, 2.0);
+            let mates = cast.mates(at);
+            // A system without the promise may need an operator after the loss of its majority.
+            let leave = match cast.can_spare(Some(at)) || mates.len() == 1 && is_whole {
+                true => 1.0,
+                false => only(self.options.majority) * if serves { 0.2 } else { 0.4 },
+            };
             let leave = leave * when(leads && must_elect, 3.0) * pupil;
-            let moves = only(serves && !leads && cast.leader.is_some());
+            let moves = only(serves && !leads && cast.leader.is_some_and(|it| mates.contains(&it)));
             let verbs = [
                 (Verb::Stop, 0.6 * leave),
                 (Verb::Kill, 0.6 * leave),
                 (Verb::Cut, 0.4 * leave * only(size > 1 && serves)),
-                (Verb::Replace, 0.15 * only(is_whole && size >= 3) * pupil),
+                (
+                    Verb::Replace,
+                    0.15 * only(is_whole && mates.len() >= 3) * pupil,
+                ),
                 (Verb::Lead, 0.3 * moves * when(is_fresh, 10.0)),
             ];
             let each = only(serves) * when(size == 1, 3.0) * 0.6 / self.chores.len() as f64;

@@ -3,6 +3,7 @@
 pub(super) mod admit;
 mod housed;
 mod later;
+pub(crate) mod roles;
 
 use std::{
     hash::{BuildHasher, RandomState},
@@ -104,11 +105,19 @@ pub(crate) fn provision(
 ) -> Result<Provisioned, Failure> {
     admit::admit(entry, config)?;
     let mut found = by_source(entry, config, ui)?;
-    found.cluster = described(found.cluster, config)?;
+    found.cluster = described(grouped(found.cluster, &**found.service.system()), config)?;
     if ownership::is_in_question(config) {
         ownership::vacant(&found.cluster, &**found.service.system())?;
     }
     Ok(found)
+}
+
+/// Gives the nodes the roles and groups of their system, if it has any.
+pub(crate) fn grouped(cluster: Cluster, system: &dyn System) -> Cluster {
+    match system.layout() {
+        layout if layout.is_empty() => cluster,
+        layout => cluster.with_layout(&layout),
+    }
 }
 
 /// Adds what the configuration says about the nodes.
@@ -323,16 +332,19 @@ fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     become_root(&cluster)?;
     have_tools(&cluster)?;
     let system = launchable(&file, cluster.nodes())?;
+    let cluster = grouped(cluster, &system);
     let mut provisioned = match file.client() {
         Some(_) => {
             let at = Vec::from_iter(
                 cluster
-                    .nodes()
+                    .members()
                     .iter()
                     .map(|it| system.addresses()[&it.name].clone()),
             );
-            let space = Space::on(&config.target, cluster.nodes(), at).called(OURS);
-            let service = space.service()?.on(Arc::new(system.asking(space.each()?)));
+            let space = Space::on(&config.target, cluster.members(), at).called(OURS);
+            let service = space
+                .service()?
+                .on(Arc::new(system.in_space(OURS).asking(space.each()?)));
             Provisioned {
                 later: Later {
                     space: Some(space),
@@ -347,7 +359,7 @@ fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
                 system.addresses(),
                 config.run.op_timeout.0,
             );
-            let complaints = target.complaints();
+            let (complaints, system) = (target.complaints(), system.in_space(target.space()));
             Provisioned {
                 complaints,
                 ..Provisioned::new(cluster, access, target.service(Arc::new(system)))
@@ -450,7 +462,7 @@ pub(crate) fn adapter_file(config: &Config) -> Result<Arc<AdapterFile>, Failure>
 /// Returns the executable that the nodes need for an adapter's database: the first word of the launch command. Returns `None` if a
 /// run may bring it.
 pub(crate) fn program(config: &Config, nodes: &[Node]) -> Result<Option<String>, Failure> {
-    let one = [Node::new("n1", "127.0.0.1")];
+    let one = roles::stand_ins(config, 1);
     let nodes = if nodes.is_empty() { &one } else { nodes };
     let launched = launchable(&adapter_file(config)?, nodes)?;
     Ok(launched.needs_program().then(|| launched.program()))
@@ -500,6 +512,7 @@ pub(crate) fn nodes(
     let (lab, owned) = match &cluster.lab {
         None => return Err(admit::no_nodes(config)),
         Some(LabChoice::Nodes(nodes)) => {
+            roles::names(config, (*nodes).into())?;
             let missing = needs::of_lab(needs::partitions(config));
             if !missing.is_empty() {
                 return Err(LabError::Missing(missing).into());
@@ -524,6 +537,7 @@ pub(crate) fn nodes(
         Access::Lab {
             name: lab.config().name.clone(),
             owned,
+            names: roles::names(config, lab.nodes().len())?,
         },
         Some(lab),
     ))

@@ -22,9 +22,12 @@ use super::{
 };
 use crate::{
     config::{Config, LabChoice, Layers, NodeSource, Origin, SWEEP, Schedule},
-    execute::survey::{Abilities, Survey},
+    execute::{
+        provision::roles,
+        survey::{Abilities, Survey},
+    },
     registry,
-    registry::{RegisteredTarget, TargetKind, placeholders},
+    registry::{RegisteredTarget, TargetKind},
     repeat::replay::Replay,
 };
 
@@ -245,7 +248,10 @@ impl Swarm {
     /// Returns the size of the largest cluster, if the hunt may choose the size.
     fn most_nodes(&self) -> Option<u8> {
         match self.config.cluster.lab {
-            Some(LabChoice::Nodes(most)) if self.config.source != NodeSource::Composed => {
+            Some(LabChoice::Nodes(most))
+                if self.config.source != NodeSource::Composed
+                    && roles::wanted(&self.config).is_empty() =>
+            {
                 Some(most)
             }
             _ => None,
@@ -652,7 +658,7 @@ impl Swarm {
 
     /// Returns what the system can do with these options on so many nodes.
     fn abilities(&self, config: &Config, nodes: usize) -> Result<Abilities, Failure> {
-        let nodes = placeholders(nodes);
+        let nodes = roles::stand_ins(config, nodes);
         let deployed =
             self.target.kind == TargetKind::Product && config.source == NodeSource::Machines;
         let service = deployed.then(|| self.target.service(&config.target.options, nodes.clone()));
@@ -862,7 +868,7 @@ mod tests {
         for target in registry::targets().iter().filter(|t| !t.safe().is_empty()) {
             for plan in plans(target.name, &[], 25).1 {
                 let options = plan.layers.config().unwrap().target.options;
-                let nodes = placeholders(plan.nodes);
+                let nodes = registry::placeholders(plan.nodes);
                 let service = target.service(&options, nodes).unwrap().unwrap();
                 for caveat in service.explanations() {
                     let loses = caveat.explains.iter().any(|code| code == "lost-update");

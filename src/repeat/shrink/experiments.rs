@@ -113,6 +113,7 @@ impl Search<'_> {
             .filter(|it| it.story().is_none() && it.conditions().iter().all(is_local))
             && matches!(candidate.config()?.cluster.lab, Some(LabChoice::Nodes(2..)))
             && candidate.config()?.cluster.compose.is_empty()
+            && crate::execute::provision::roles::wanted(&candidate.config()?).is_empty()
         {
             candidate.set("cluster.lab", 1)?;
             self.experiment(candidate, "on a single node")?;

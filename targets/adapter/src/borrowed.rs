@@ -1,7 +1,6 @@
 //! The key `client` of an adapter's file: the server speaks a protocol for which schism has a client.
 
 mod client;
-mod place;
 mod rules;
 
 use std::{fmt, sync::Arc};
@@ -12,7 +11,7 @@ use serde::Deserialize;
 use serde_yaml::{Mapping, Value};
 use workloads::Workload as _;
 
-pub(crate) use self::{place::mistake, rules::Rules};
+pub(crate) use self::rules::Rules;
 use crate::AdapterFile;
 
 /// The targets whose clients an adapter can use, each with its usual port.

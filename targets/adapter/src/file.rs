@@ -29,14 +29,17 @@ use serde_yaml::Mapping;
 
 use crate::{
     Address, Borrowed, Declared, Launch, Ops, Outcomes,
-    borrowed::{self, Rules},
+    borrowed::Rules,
     health::{Checked, DigestCommand, Health, Pattern},
     jinja::{self, Script},
     library,
     operations::{ChoreSection, MembershipSection, Operations},
     options::Options,
+    place,
+    plan::Plan,
     primary::{Asking, Primary},
     release::{self, ReleaseSection, TinySection},
+    roles::{Mistake, Roles},
     rules::OutcomesSection,
     spoken::Spoken,
 };
@@ -64,6 +67,9 @@ pub struct AdapterFile {
     pub(crate) is_on_node: bool,
     pub(crate) health: Health,
     pub(crate) operations: Operations,
+    pub(crate) roles: Roles,
+    /// The script that prints who owns a key.
+    pub(crate) owner: Option<Script>,
     /// The property that the database promises, by workload.
     pub(crate) promises: BTreeMap<&'static str, &'static str>,
     /// The variables `options` and `settings` of templates.
@@ -141,6 +147,9 @@ struct Section {
     exclusive: bool,
     client: Option<Borrowed>,
     launch: Option<Launch>,
+    #[serde(default)]
+    roles: Roles,
+    owner: Option<Script>,
     primary: Option<Primary>,
     recovers_within: Option<Seconds>,
     #[serde(default)]
@@ -242,6 +251,25 @@ impl Section {
         Ok(words.is_some())
     }
 
+    /// Completes the roles, and refuses keys beside them that belong into one.
+    fn settle_roles(&mut self, dir: &Path) -> Result<(), Mistake> {
+        let of_role = [
+            ("primary", self.primary.is_some()),
+            ("digest", self.digest.is_some()),
+            ("chores", !self.chores.is_empty()),
+            ("membership", self.membership.is_some()),
+            ("move_leader", self.move_leader.is_some()),
+        ];
+        if let Some((key, _)) = of_role.iter().find(|it| it.1 && !self.roles.is_empty()) {
+            return Err((
+                vec![(*key).to_owned()],
+                "move this key into each role that it applies to".to_owned(),
+            ));
+        }
+        self.port = self.port.or(self.roles.port());
+        self.roles.settle(&mut self.launch, dir)
+    }
+
     /// Refuses keys that would have no effect.
     fn check(&self) -> Result<(), String> {
         let by_command = matches!(self.primary, Some(Primary(Asking::Command(_))));
@@ -253,6 +281,7 @@ impl Section {
             ("chores", !self.chores.is_empty()),
             ("membership", self.membership.is_some()),
             ("primary.command", by_command),
+            ("owner", self.owner.is_some()),
         ];
         match of_nodes.iter().find(|(_, said)| *said) {
             Some((key, _)) if self.launch.is_none() => Err(format!(
@@ -273,7 +302,10 @@ impl AdapterFile {
         let calls = files::from_yaml::<Calls>(&text);
         let client = calls.as_ref().ok().map(|it| it.client.clone());
         if let Some(Err((key, why))) = client.filter(|it| !it.is_null()).map(Borrowed::of) {
-            let (path, error) = (path.to_owned(), borrowed::mistake(&text, key, &why));
+            let (path, error) = (
+                path.to_owned(),
+                place::mistake(&text, &["client", key], &why),
+            );
             return Err(BadAdapter::Yaml { path, text, error });
         }
         let section = files::from_yaml::<Section>(&text);
@@ -281,7 +313,7 @@ impl AdapterFile {
             Ok(calls) => Meanings::read(&text, &calls).and_then(|it| Ok((section?, calls, it))),
             Err(error) => Err(section.err().unwrap_or(error)),
         };
-        let (section, calls, meanings) = match read {
+        let (mut section, calls, meanings) = match read {
             Ok(all) => all,
             Err(error) => {
                 let path = path.to_owned();
@@ -295,14 +327,33 @@ impl AdapterFile {
         let dir = dir
             .canonicalize()
             .map_err(|e| BadAdapter::Read(path.to_owned(), e))?;
-        Self::of((section, calls, meanings), path, dir)
-            .map_err(|why| BadAdapter::Nonsense(path.to_owned(), why))
+        let placed = |(keys, why): Mistake| {
+            let error = place::mistake(
+                &text,
+                &Vec::from_iter(keys.iter().map(String::as_str)),
+                &why,
+            );
+            BadAdapter::Yaml {
+                path: path.to_owned(),
+                text: text.clone(),
+                error,
+            }
+        };
+        section.settle_roles(&dir).map_err(placed)?;
+        let file = Self::of((section, calls, meanings), path, dir)
+            .map_err(|why| BadAdapter::Nonsense(path.to_owned(), why))?;
+        Plan::try_roles(&file).map_err(placed)?;
+        Ok(file)
     }
 
     /// Returns the error for a key of `client` that its target refuses, with its place in the file.
     pub fn mistake_in_client(&self, key: &str, why: &str) -> String {
         let path = &self.written.path;
-        let error = borrowed::mistake(&files::read_yaml(path).unwrap_or_default(), key, why);
+        let error = place::mistake(
+            &files::read_yaml(path).unwrap_or_default(),
+            &["client", key],
+            why,
+        );
         let place = error
             .location()
             .map(|it| format!(":{}:{}", it.line(), it.column()));
@@ -367,7 +418,9 @@ impl AdapterFile {
         };
         let (mut launch, mut software) = (said.launch, None);
         if let Some(launch) = &mut launch {
-            launch.settle(&dir)?;
+            if said.roles.is_empty() {
+                launch.settle(&dir)?;
+            }
             let (name, section) = (&said.adapter.0, said.release.unwrap_or_default());
             software = Some(release::software(name, launch, section, said.tiny)?);
         }
@@ -419,6 +472,8 @@ impl AdapterFile {
                 membership: said.membership,
                 move_leader: said.move_leader,
             },
+            roles: said.roles,
+            owner: said.owner,
             promises: BTreeMap::new(),
             shared: serde_json::Map::new(),
             release: None,
@@ -472,7 +527,13 @@ impl AdapterFile {
                 )?;
             }
             settings.extend(release.settings().clone());
-            if !(settings.is_empty() && software.tiny.is_empty() || launch.has("settings")) {
+            if !(settings.is_empty() && software.tiny.is_empty()
+                || self
+                    .roles
+                    .launches()
+                    .chain([launch])
+                    .any(|it| it.has("settings")))
+            {
                 return Err("settings would have no effect, because nothing in `launch` uses them; add a loop such as \
                             {% for name, value in settings | items %} --{{ name }}={{ value }} {% endfor %}".to_owned());
             }
@@ -537,7 +598,11 @@ impl AdapterFile {
 
     /// Returns the files and folders that `sources` and `launch.files` name, as they are written.
     pub fn sources(&self) -> impl Iterator<Item = &PathBuf> {
-        let sent = self.launch.iter().flat_map(|launch| launch.files.sources());
+        let sent = self
+            .launch
+            .iter()
+            .chain(self.roles.launches().skip(1))
+            .flat_map(|launch| launch.files.sources());
         self.written.sources.iter().chain(sent)
     }
 
@@ -669,7 +734,7 @@ pub(crate) fn bracketed(address: &str) -> String {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use control::{Node, System};
 
     use super::*;

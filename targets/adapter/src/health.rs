@@ -29,7 +29,7 @@ pub(crate) struct Health {
 }
 
 /// A regular expression that is known to be valid.
-#[derive(Deserialize)]
+#[derive(Debug, Clone, Deserialize)]
 #[serde(try_from = "String")]
 pub(crate) struct Pattern(pub(crate) String);
 

@@ -17,7 +17,9 @@ const PLACES: [&str; 10] = [
     "node", "address", "port", "peer", "data", "home", "index", "count", "all", "others",
 ];
 /// The further variables of Jinja.
-const VARIABLES: [&str; 5] = ["nodes", "options", "settings", "joining", "to"];
+const VARIABLES: [&str; 9] = [
+    "nodes", "options", "settings", "joining", "to", "role", "group", "roles", "groups",
+];
 
 static JINJA: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut jinja = Environment::new();

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, path::Path};
 
-use control::Node;
+use control::{Layout, Node};
 use image::Container;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -30,8 +30,7 @@ pub struct Launch {
     user: Option<Scalar>,
     #[serde(default)]
     volumes: Vec<String>,
-    #[serde(default)]
-    each: Each,
+    each: Option<Each>,
     version: Option<Words>,
     #[serde(default)]
     env: BTreeMap<String, Scalar>,
@@ -41,6 +40,8 @@ pub struct Launch {
     pub(crate) setup: Vec<Script>,
     #[serde(default)]
     pub(crate) bootstrap: Vec<Script>,
+    #[serde(default)]
+    pub(crate) started: Vec<Script>,
     pub(crate) healthy: Option<Script>,
     #[serde(default)]
     pub(crate) logs: Vec<Script>,
@@ -113,18 +114,38 @@ pub(crate) struct Site<'a> {
     pub(crate) nodes: &'a [Node],
     /// The port for clients, and the port for the other nodes.
     pub(crate) ports: (u16, u16),
+    /// The groups, and the port of each node, if the file has roles.
+    pub(crate) roles: Option<(&'a Layout, &'a BTreeMap<String, u16>)>,
     pub(crate) home: &'a str,
     pub(crate) data: &'a str,
 }
 
 impl Site<'_> {
+    /// Returns the nodes in the group of this one.
+    pub(crate) fn mates(&self, node: &Node) -> Vec<Node> {
+        let group = self.roles.and_then(|it| it.0.group_of(&node.name));
+        group.map_or_else(|| self.nodes.to_vec(), |it| it.among(self.nodes))
+    }
+
     fn index(&self, node: &Node) -> Option<usize> {
-        self.nodes.iter().position(|it| it.name == node.name)
+        self.mates(node).iter().position(|it| it.name == node.name)
+    }
+
+    fn ports_of(&self, node: &Node) -> (u16, u16) {
+        self.roles
+            .and_then(|it| it.1.get(&node.name))
+            .map_or(self.ports, |port| (*port, port.wrapping_add(1)))
     }
 
     /// Describes a node of the cluster for Jinja.
     pub(crate) fn described(&self, node: &Node) -> Value {
-        json!({ "name": node.name, "address": bracketed(&node.address), "index": self.index(node) })
+        let mut said = json!({ "name": node.name, "address": bracketed(&node.address), "index": self.index(node) });
+        if let Some(group) = self.roles.and_then(|it| it.0.group_of(&node.name)) {
+            let (port, peer) = self.ports_of(node);
+            (said["port"], said["peer"]) = (json!(port), json!(peer));
+            (said["role"], said["group"]) = (json!(group.role), json!(group.name));
+        }
+        said
     }
 
     /// Returns the values for the texts of this node. `shared` has further variables.
@@ -133,20 +154,20 @@ impl Site<'_> {
             vec![
                 ("node", json!(node.name)),
                 ("address", json!(bracketed(&node.address))),
-                ("port", json!(self.ports.0)),
-                ("peer", json!(self.ports.1)),
+                ("port", json!(self.ports_of(node).0)),
+                ("peer", json!(self.ports_of(node).1)),
                 ("index", json!(self.index(node))),
             ]
         };
-        let mut places = own(self.node);
+        let (mut places, mates) = (own(self.node), self.mates(self.node));
         places.extend([
             ("home", json!(self.home)),
             ("data", json!(self.data)),
-            ("count", json!(self.nodes.len())),
+            ("count", json!(mates.len())),
         ]);
         let mut variables = Value::Object(shared.clone());
-        let all = Vec::from_iter(self.nodes);
-        let others = Vec::from_iter(self.nodes.iter().filter(|n| n.name != self.node.name));
+        let all = Vec::from_iter(&mates);
+        let others = Vec::from_iter(mates.iter().filter(|n| n.name != self.node.name));
         for (name, nodes) in [("all", &all), ("others", &others)] {
             let list = Vec::from_iter(nodes.iter().map(|node| each.0.text(&own(node))));
             places.push((name, json!(list.join(","))));
@@ -156,6 +177,25 @@ impl Site<'_> {
         }
         for (name, nodes) in [("nodes", &all), ("others", &others)] {
             variables[name] = nodes.iter().map(|node| self.described(node)).collect();
+        }
+        for (layout, group) in self
+            .roles
+            .iter()
+            .flat_map(|(layout, _)| layout.groups().iter().map(move |it| (layout, it)))
+        {
+            for (list, own, name) in [
+                ("roles", "role", &group.role),
+                ("groups", "group", &group.name),
+            ] {
+                let nodes = layout
+                    .named(name)
+                    .into_iter()
+                    .flat_map(|it| it.among(self.nodes));
+                variables[list][name] = nodes.map(|it| self.described(&it)).collect();
+                if group.has(&self.node.name) {
+                    variables[own] = json!(name);
+                }
+            }
         }
         variables["joining"] = json!(false);
         Scope { variables, places }
@@ -176,6 +216,7 @@ impl Launch {
             node,
             nodes,
             ports: (port, peer),
+            roles: None,
             home: data.rsplit_once('/').unwrap_or_default().0,
             data,
         });
@@ -186,7 +227,34 @@ impl Launch {
     }
 
     pub(crate) fn scope(&self, site: Site<'_>) -> Scope {
-        site.scope(&self.each, &self.shared)
+        site.scope(&self.each.clone().unwrap_or_default(), &self.shared)
+    }
+
+    /// Completes the `launch` of a role with the one that all roles share. Lists are joined, and maps are merged.
+    pub(crate) fn over(self, shared: &Self) -> Result<Self, String> {
+        if self.image.is_some()
+            || self.version.is_some()
+            || self.stop_signal.is_some()
+            || self.bypasses_libc
+        {
+            return Err("`image`, `version`, `stop_signal` and `bypasses_libc` are the same for all roles; move them to the `launch` at the top".to_owned());
+        }
+        let shared = shared.clone();
+        Ok(Self {
+            command: self.command.or(shared.command),
+            entrypoint: self.entrypoint.or(shared.entrypoint),
+            user: self.user.or(shared.user),
+            each: self.each.or(shared.each),
+            healthy: self.healthy.or(shared.healthy),
+            env: shared.env.into_iter().chain(self.env).collect(),
+            files: self.files.over(shared.files),
+            volumes: [shared.volumes, self.volumes].concat(),
+            setup: [shared.setup, self.setup].concat(),
+            started: [shared.started, self.started].concat(),
+            logs: [shared.logs, self.logs].concat(),
+            bootstrap: self.bootstrap,
+            ..shared
+        })
     }
 
     /// Refuses keys that do not fit together, and makes the path of an image relative to `dir`.
@@ -277,7 +345,12 @@ impl Launch {
 
     /// Returns whether anything that starts a node has this placeholder or variable.
     pub(crate) fn has(&self, name: &str) -> bool {
-        let scripts = self.setup.iter().chain(&self.bootstrap).map(|it| &it.0);
+        let scripts = self
+            .setup
+            .iter()
+            .chain(&self.bootstrap)
+            .chain(&self.started)
+            .map(|it| &it.0);
         let env = self.env.values().map(|value| &value.0);
         let mut texts = scripts
             .chain(env)

@@ -11,14 +11,15 @@ use std::{
 
 use control::{
     Administration, Chore, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse,
-    Membership, Node, Primaries, Processes, Remote, RemoteExt, Replicas, System, Upgrades,
+    Layout, Membership, Node, Owners, Primaries, Processes, Remote, RemoteExt, Replicas, System,
+    Upgrades,
 };
 use image::Image;
 use kit::Release;
 
 use crate::{
     AdapterFile, Address, Launch, Offers, borrowed::Original, health, launch::Signal,
-    operations::Changes, plan::Plan, primary::Asking, rules::Condition, system::serving,
+    operations::Changes, plan::Plan, primary::Asking, system::serving,
 };
 
 /// The time limit for a node to answer the HTTP request of `primary`.
@@ -35,6 +36,9 @@ pub struct Launched {
     launch: Launch,
     release: Release,
     nodes: Vec<Node>,
+    layout: Layout,
+    /// The name of the run's data.
+    space: String,
     plans: BTreeMap<String, Plan>,
     /// The image that `launch.image` starts, once it is needed. It is `None` if it cannot be had; the start then says why.
     image: OnceLock<Option<Image>>,
@@ -61,9 +65,16 @@ impl Launched {
                  among its words in `stdio`",
             ));
         };
-        let mut plans = BTreeMap::new();
+        let (layout, mut plans) = (file.layout(), BTreeMap::new());
+        let fits = layout.nodes().iter().eq(nodes.iter().map(|it| &it.name));
+        if !(fits || layout.is_empty() || nodes.is_empty()) {
+            return Err(format!(
+                "the roles of {name} need the nodes {}",
+                layout.nodes().join(" ")
+            ));
+        }
         for node in &nodes {
-            let plan = Plan::of(&file, (&launch, &release), node, &nodes);
+            let plan = Plan::of(&file, &release, node, &nodes);
             let plan = plan.map_err(|why| format!("{name}, for {node}: {why}"))?;
             plans.insert(node.name.clone(), plan);
         }
@@ -73,6 +84,8 @@ impl Launched {
             release,
             nodes,
             plans,
+            layout,
+            space: String::new(),
             image: OnceLock::new(),
             offers: Offers::default(),
             askers: Vec::new(),
@@ -84,6 +97,13 @@ impl Launched {
     #[must_use]
     pub fn asking(mut self, each: Vec<Arc<dyn System>>) -> Self {
         self.askers = each.into_iter().map(Original).collect();
+        self
+    }
+
+    /// Names the run's data, for the script `owner`.
+    #[must_use]
+    pub fn in_space(mut self, name: &str) -> Self {
+        name.clone_into(&mut self.space);
         self
     }
 
@@ -103,13 +123,17 @@ impl Launched {
         self.release.is_usual() && !self.file.is_library() && !self.plans.values().any(brings)
     }
 
-    /// Returns the address at which each node serves.
+    /// Returns the address of each node that serves clients.
     pub fn addresses(&self) -> BTreeMap<String, Address> {
         let at = |node: &Node| Address {
             host: node.address.clone(),
-            port: self.file.port,
+            port: self.plan(node).port,
         };
-        self.nodes.iter().map(|n| (n.name.clone(), at(n))).collect()
+        self.nodes
+            .iter()
+            .filter(|it| self.layout.serves_clients(&it.name))
+            .map(|n| (n.name.clone(), at(n)))
+            .collect()
     }
 
     fn plan(&self, node: &Node) -> &Plan {
@@ -226,7 +250,7 @@ impl Launched {
     fn clear(&self, cluster: &Cluster) -> Result<(), Error> {
         const REMOVE: &str = r#"for log; do [ ! -f "$log" ] || rm -f -- "$log" || exit; done"#;
         kit::clear(cluster, self, &self.nodes)?;
-        if !self.launch.logs.is_empty() {
+        if self.plans.values().any(|it| !it.logs.is_empty()) {
             cluster.on_all(&self.nodes, |node, remote| {
                 remote.run(
                     &Command::script(REMOVE, &self.plan(node).logs)
@@ -238,11 +262,14 @@ impl Launched {
         self.release.clear(cluster)
     }
 
-    fn leaders_over_http(&self, path: &str, port: u16, when: &Condition) -> Vec<bool> {
+    fn leaders_over_http(&self) -> Vec<bool> {
         let http = kit::http::client(CLAIM).timeout(CLAIM).build();
         let http = http.expect("building an HTTP client without TLS cannot fail");
         let leads = async |node: &Node| {
-            let host = node.address.clone();
+            let Some(Asking::Http { path, port, when }) = &self.plan(node).primary else {
+                return false;
+            };
+            let (host, port) = (node.address.clone(), port.unwrap_or(self.plan(node).port));
             let url = format!("http://{}{path}", Address { host, port });
             match http.get(url).send().await {
                 Ok(answer) => when.holds_in(&answer.text().await.unwrap_or_default()),
@@ -250,6 +277,15 @@ impl Launched {
             }
         };
         kit::block_on(futures::future::join_all(self.nodes.iter().map(leads)))
+    }
+
+    /// Returns the nodes whose plans have something.
+    fn having(&self, has: impl Fn(&Plan) -> bool) -> Vec<Node> {
+        self.nodes
+            .iter()
+            .filter(|it| has(self.plan(it)))
+            .cloned()
+            .collect()
     }
 }
 
@@ -332,13 +368,29 @@ exit 1
         if !self.is_new.load(Ordering::Relaxed) {
             return self.await_nodes(cluster, deadline, within);
         }
-        let first = &self.nodes[0];
-        let remote = &**cluster.remote(&first.name);
-        let mut steps = (1..).zip(&self.plan(first).bootstrap);
-        let formed = steps.try_for_each(|(n, it)| {
-            let name = format!("step {n} of `launch.bootstrap`");
-            self.until(cluster, deadline, || step(remote, it, &name))
-        });
+        let take = |node: &Node, key: &str, steps: &[Command]| {
+            (1..).zip(steps).try_for_each(|(n, it)| {
+                let name = format!("step {n} of `launch.{key}`");
+                self.until(cluster, deadline, || {
+                    step(&**cluster.remote(&node.name), it, &name)
+                })
+            })
+        };
+        // Few systems let two nodes join at once.
+        let formed = cluster
+            .on_all(&self.nodes, |it, _| {
+                take(it, "bootstrap", &self.plan(it).bootstrap)
+            })
+            .and_then(|()| {
+                self.nodes
+                    .iter()
+                    .try_for_each(|it| take(it, "started", &self.plan(it).started))
+            })
+            .and_then(|()| {
+                self.nodes
+                    .iter()
+                    .try_for_each(|it| take(it, "bootstrap", &self.plan(it).forming))
+            });
         let healthy = formed.and_then(|()| self.await_nodes(cluster, deadline, within));
         self.is_new.store(false, Ordering::Relaxed);
         healthy.map_err(|error| self.explained(cluster, error))
@@ -348,8 +400,18 @@ exit 1
         self.clear(cluster)
     }
 
-    fn client_port(&self, _: &Node) -> u16 {
-        self.file.port
+    fn client_port(&self, node: &Node) -> u16 {
+        self.plans
+            .get(&node.name)
+            .map_or(self.file.port, |it| it.port)
+    }
+
+    fn layout(&self) -> Layout {
+        self.layout.clone()
+    }
+
+    fn owners(&self) -> Option<&dyn Owners> {
+        self.file.owner.as_ref().map(|_| self as _)
     }
 
     fn processes(&self) -> Option<&dyn Processes> {
@@ -357,22 +419,34 @@ exit 1
     }
 
     fn primaries(&self) -> Option<&dyn Primaries> {
-        self.file.primary.as_ref().map(|_| self as _)
+        self.plans
+            .values()
+            .any(|it| it.primary.is_some())
+            .then_some(self as _)
     }
 
     fn data_files(&self) -> Option<&dyn DataFiles> {
         let has_volumes = || self.image().is_some_and(|it| !it.volumes().is_empty());
-        (self.launch.keeps_data() || has_volumes()).then_some(self as _)
+        (self
+            .file
+            .roles
+            .launches()
+            .chain([&self.launch])
+            .any(Launch::keeps_data)
+            || has_volumes())
+        .then_some(self as _)
     }
 
     fn administration(&self) -> Option<&dyn Administration> {
-        let all = &self.file.operations;
-        let any = !all.chores.is_empty() || all.membership.is_some() || all.move_leader.is_some();
-        any.then_some(self as _)
+        let any = |it: &Plan| !it.chores.is_empty() || it.changes.is_some() || !it.moves.is_empty();
+        self.plans.values().any(any).then_some(self as _)
     }
 
     fn membership(&self) -> Option<&dyn Membership> {
-        self.file.operations.membership.as_ref().map(|_| self as _)
+        self.plans
+            .values()
+            .any(|it| it.changes.is_some())
+            .then_some(self as _)
     }
 
     fn upgrades(&self) -> Option<&dyn Upgrades> {
@@ -385,7 +459,10 @@ exit 1
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {
-        self.file.health.digest.as_ref().map(|_| self as _)
+        self.plans
+            .values()
+            .any(|it| it.digest.is_some())
+            .then_some(self as _)
     }
 
     fn recovers_within(&self) -> Duration {
@@ -404,11 +481,20 @@ exit 1
 impl Replicas for Launched {
     /// Runs the file's digest command on each node.
     fn digests(&self, cluster: &Cluster) -> Result<Vec<Digest>, Error> {
-        let each = cluster.on_each(&self.nodes, |node, remote| match &self.plan(node).digest {
+        let nodes = self.having(|it| it.digest.is_some());
+        let each = cluster.on_each(&nodes, |node, remote| match &self.plan(node).digest {
             Some(digest) => remote.run(digest),
             None => Ok(control::Output::default()),
         });
-        health::digests(&self.nodes, each)
+        let mut digests = health::digests(&nodes, each)?;
+        for digest in &mut digests {
+            digest.of.extend(
+                self.layout
+                    .group_of(&digest.node)
+                    .map(|it| format!(" of {}", it.name)),
+            );
+        }
+        Ok(digests)
     }
 }
 
@@ -437,20 +523,81 @@ impl DataFiles for Launched {
 impl Primaries for Launched {
     /// Returns the nodes that claim to be the leader. A leader that was cut off may keep its claim until it learns of a new leader.
     fn primaries(&self, cluster: &Cluster) -> Result<Vec<Node>, Error> {
-        let claims = match self.file.primary.as_ref().map(|primary| &primary.0) {
-            Some(Asking::Http { path, port, when }) => {
-                self.leaders_over_http(path, port.unwrap_or(self.file.port), when)
-            }
-            Some(Asking::Command(_)) | None => {
-                let each = cluster.on_each(&self.nodes, |node, remote| {
-                    let leads = self.plan(node).leads.as_ref();
-                    Ok(leads.is_some_and(|leads| remote.run(leads).is_ok()))
-                });
-                each.into_iter().map(|it| it.unwrap_or(false)).collect()
-            }
+        let asked = self.having(|it| it.leads.is_some());
+        let each = cluster.on_each(&asked, |node, remote| {
+            Ok(self
+                .plan(node)
+                .leads
+                .as_ref()
+                .is_some_and(|it| remote.run(it).is_ok()))
+        });
+        let mut claims = Vec::from_iter(
+            asked
+                .iter()
+                .zip(each.into_iter().map(|it| it.unwrap_or(false))),
+        );
+        if self
+            .plans
+            .values()
+            .any(|it| matches!(it.primary, Some(Asking::Http { .. })))
+        {
+            claims.extend(self.nodes.iter().zip(self.leaders_over_http()));
+        }
+        Ok(claims
+            .into_iter()
+            .filter(|it| it.1)
+            .map(|it| it.0.clone())
+            .collect())
+    }
+}
+
+impl Owners for Launched {
+    /// Runs the file's script on one node with clients after the other, until it names a node or a group.
+    fn owners(&self, cluster: &Cluster, workload: &str, key: &str) -> Result<Vec<String>, Error> {
+        let given = [
+            "env".to_owned(),
+            format!("key={key}"),
+            format!("space={}", self.space),
+            format!("workload={workload}"),
+        ];
+        let ask = |node: &Node, script: &Command| {
+            let command = Command {
+                argv: [&given[..], &script.argv].concat(),
+                ..script.clone()
+            };
+            let said = cluster.remote(&node.name).run(&command)?.text();
+            let words =
+                Vec::from_iter(said.split(|c: char| !c.is_alphanumeric() && !"-_.:".contains(c)));
+            let is_said = |name: &str| {
+                words
+                    .iter()
+                    .any(|it| *it == name || it.rsplit_once(':').is_some_and(|it| it.0 == name))
+            };
+            let nodes = self
+                .plans
+                .iter()
+                .filter(|(name, plan)| is_said(name) || is_said(&plan.known_as))
+                .map(|it| it.0);
+            let groups = self
+                .layout
+                .groups()
+                .iter()
+                .map(|it| &it.name)
+                .filter(|it| is_said(it));
+            Some(Vec::from_iter(nodes.chain(groups).cloned()))
+                .filter(|it| !it.is_empty())
+                .ok_or(Error::Io {
+                    node: node.name.clone(),
+                    what: "the adapter's `owner`".to_owned(),
+                    reason: format!("it printed no group, node or address: {said:?}"),
+                })
         };
-        let leaders = self.nodes.iter().zip(claims).filter(|(_, leads)| *leads);
-        Ok(leaders.map(|(node, _)| node.clone()).collect())
+        let mut each = self
+            .nodes
+            .iter()
+            .filter_map(|it| Some(ask(it, self.plan(it).owner.as_ref()?)));
+        let first = each.next().unwrap_or(Ok(Vec::new()));
+        first.or_else(|error| each.find_map(Result::ok).ok_or(error))
     }
 }
 
@@ -472,9 +619,20 @@ impl Administration for Launched {
     fn chores(&self, node: &Node) -> Vec<Chore> {
         self.plan(node).chores.clone()
     }
+
+    fn chore_to(&self, name: &str, from: &Node, to: &Node) -> Option<Chore> {
+        self.plan(from)
+            .chores_to
+            .get(&(name.to_owned(), to.name.clone()))
+            .cloned()
+    }
 }
 
 impl Membership for Launched {
+    fn can_leave(&self, member: &Node) -> bool {
+        self.plan(member).changes.is_some()
+    }
+
     fn remove(&self, member: &Node, _: &[Node]) -> Command {
         self.changes(member).remove.clone()
     }

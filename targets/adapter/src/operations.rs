@@ -7,7 +7,7 @@ use std::{collections::BTreeMap, time::Duration};
 use control::{Command, Daemon, Node};
 use serde::Deserialize;
 
-use crate::jinja::Script;
+use crate::{health::Pattern, jinja::Script};
 
 /// The file in a node's home that says that the node has been replaced.
 pub(crate) const JOINED: &str = ".joined";
@@ -25,32 +25,47 @@ done
 [ -n "$found" ] || { echo "membership.members printed no name and no address of a node: $said" >&2; exit 1; }
 "#;
 /// Defines `await NAME MEMBERS yes|no REQUEST`, which makes the request until the node is listed, or no longer listed.
+///
+/// If the variable `refused` has an exit status, the script ends with it when the system has said no: in words that match the variable
+/// `refusal`, by failing seven times, or by never acting. That cannot be known after a request that timed out. Some systems refuse only for
+/// some seconds, as etcd does for five after a new connection.
 const AWAIT: &str = r#"
 await() {
-  n=0
+  n=0 failed=0 answer=
   while :; do
     is=unknown
     if said=$(sh -c "$2"); then
       printf '%s\n' "$said" | grep -qxF "$1" && is=yes || is=no
     fi
     [ $is != "$3" ] || return 0
-    [ $((n += 1)) -le 25 ] || { echo "is $1 a member? It should be $3 by now, but is $is" >&2; exit 1; }
-    timeout 20 sh -c "$4" >&2
-    sleep 1
+    if [ -n "${refused:-}" ] && [ $is = yes ] && { [ $failed -ge 7 ] || [ $n -ge 25 ]; }; then
+      echo "the removal was refused: $answer" >&2
+      exit "$refused"
+    fi
+    [ $((n += 1)) -le 25 ] || { echo "is $1 a member? It should be $3 by now, but is $is. $answer" >&2; exit 1; }
+    answer=$(timeout 20 sh -c "$4" 2>&1)
+    case $? in 0) failed=-25 ;; 28 | 124) refused= ;; *) failed=$((failed + 1)) ;; esac
+    if [ -n "${refusal:-}" ] && printf '%s\n' "$answer" | grep -qE -e "$refusal"; then failed=7; else sleep 1; fi
   done
 }
 "#;
-/// Arguments: `NAME MEMBERS REMOVE KILL`. Some systems would add a process again that goes on running.
-const REMOVE: &str = r#"await "$1" "$2" no "$3"; sh -c "$4""#;
+/// Arguments: `NAME MEMBERS REMOVE KILL REFUSED REFUSAL`. Some systems would add a process again that goes on running.
+const REMOVE: &str = r#"refused=$5 refusal=$6; await "$1" "$2" no "$3"; sh -c "$4""#;
 /// Arguments: `NAME MEMBERS ADD`.
 const ADD: &str = r#"await "$1" "$2" yes "$3""#;
-/// Arguments: `NAME MEMBERS KILL WIPE START`. The end of another fault may start the process between the first two steps.
+/// Arguments: `NAME MEMBERS KILL WIPE START STARTED`. The end of another fault may start the process between the first two steps.
 const JOIN: &str = r#"
 for last in "" "" yes; do
   sh -c "$3" && sh -c "$4" && break
   [ -z "$last" ] || exit 1
 done
-sh -c "$5" && await "$1" "$2" yes :
+sh -c "$5" || exit
+n=0
+until timeout 20 sh -c "$6" >&2; do
+  [ $((n += 1)) -le 60 ] || exit 1
+  sleep 0.3
+done
+await "$1" "$2" yes :
 "#;
 /// Empties the folder `$1`, which may be a mount, creates the file `$2`, and runs the commands that follow. They must not inherit
 /// the daemon's lock.
@@ -68,6 +83,8 @@ const CHANGING: Duration = Duration::from_secs(45);
 pub(crate) struct ChoreSection {
     pub(crate) run: Script,
     pub(crate) look: Script,
+    /// The role or group of the destination, if `run` has one. By default, it is the node's own role.
+    pub(crate) to: Option<String>,
 }
 
 /// The section `membership`.
@@ -77,6 +94,7 @@ pub(crate) struct MembershipSection {
     pub(crate) members: Script,
     pub(crate) remove: Script,
     pub(crate) add: Option<Script>,
+    refused: Option<Pattern>,
 }
 
 /// What an adapter's file says about an operator's work.
@@ -100,10 +118,14 @@ pub(crate) struct Changes {
 pub(crate) struct Member<'a> {
     pub(crate) node: &'a Node,
     pub(crate) nodes: &'a [Node],
+    /// Returns the address of a node, with its port if others share the address.
+    pub(crate) known_as: &'a dyn Fn(&Node) -> String,
     pub(crate) daemon: &'a Daemon,
     pub(crate) data: &'a str,
     /// The steps that prepare the empty node.
     pub(crate) setup: &'a [Command],
+    /// The steps after its start.
+    pub(crate) started: &'a [Command],
 }
 
 impl MembershipSection {
@@ -117,7 +139,7 @@ impl MembershipSection {
         let Member { daemon, data, .. } = *member;
         let list = line(&command("membership.members", &self.members)?)?;
         let nodes = member.nodes.iter();
-        let nodes = nodes.flat_map(|node| [node.name.clone(), node.address.clone()]);
+        let nodes = nodes.flat_map(|node| [node.name.clone(), (member.known_as)(node)]);
         let members = Command::script(MEMBERS, std::iter::once(list).chain(nodes));
         let first = [member.node.name.clone(), line(&members)?];
         let change = |script: &str, steps: &[&Command]| -> Result<Command, String> {
@@ -131,16 +153,27 @@ impl MembershipSection {
             args.push(line(step)?);
         }
         let (kill, wipe) = (daemon.kill(), daemon.while_gone(WIPE, args));
+        let mut remove = change(
+            REMOVE,
+            &[&command("membership.remove", &self.remove)?, &kill],
+        )?;
+        remove.argv.extend([
+            control::REFUSED.to_string(),
+            self.refused.iter().map(|it| it.0.as_str()).collect(),
+        ]);
+        let started = member
+            .started
+            .iter()
+            .map(line)
+            .collect::<Result<Vec<_>, _>>()?;
+        let started = Command::script(r#"for step; do sh -c "$step" || exit; done"#, started);
         Ok(Changes {
-            remove: change(
-                REMOVE,
-                &[&command("membership.remove", &self.remove)?, &kill],
-            )?,
+            remove,
             add: match &self.add {
                 Some(add) => change(ADD, &[&command("membership.add", add)?])?,
                 None => Command::new(["true"]).root().idempotent(),
             },
-            join: change(JOIN, &[&kill, &wipe, &daemon.start()])?,
+            join: change(JOIN, &[&kill, &wipe, &daemon.start(), &started])?,
             members: members.root().idempotent(),
         })
     }

@@ -2,15 +2,16 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use control::{Chore, Command, Daemon, Node};
+use control::{Chore, Command, Daemon, Layout, Node};
 use kit::Release;
 
 use crate::{
-    AdapterFile, Launch, health,
+    AdapterFile, health,
     jinja::{Scope, Script},
     launch::{self, Site},
     operations::{Changes, JOINED, Member},
     primary::Asking,
+    roles::Mistake,
     shipment::Shipment,
 };
 
@@ -23,6 +24,24 @@ const CLAIM: Duration = Duration::from_secs(2);
 /// Runs the command line `$2` if the file `$1` exists, and otherwise `$3`.
 const EITHER: &str = r#"if [ -e "$1" ]; then eval "exec $2"; else eval "exec $3"; fi"#;
 
+/// The names in errors of the two keys that are filled in for a node, but are not those of its role.
+const FORMING: &str = "the shared launch.bootstrap";
+const OWNER: &str = "owner";
+
+/// Returns the nodes to which a chore of `from` can go: the others of a role or group. Among several groups, it leaves its own.
+fn destinations(layout: &Layout, to: Option<&str>, from: &Node, nodes: &[Node]) -> Vec<Node> {
+    let mut nodes = Vec::from_iter(nodes.iter().filter(|it| *it != from).cloned());
+    if let Some(own) = layout.group_of(&from.name) {
+        let groups = layout.named(to.unwrap_or(&own.role));
+        nodes.retain(|node| {
+            groups
+                .iter()
+                .any(|it| it.has(&node.name) && (*it != own || groups.len() == 1))
+        });
+    }
+    nodes
+}
+
 /// Everything that schism can do on one node.
 #[derive(Debug, Clone)]
 pub(crate) struct Plan {
@@ -34,7 +53,16 @@ pub(crate) struct Plan {
     /// The command that creates the volumes of an image.
     pub(crate) create: Option<Command>,
     pub(crate) setup: Vec<Command>,
+    /// The steps that form the node's group, if it is the first of it.
     pub(crate) bootstrap: Vec<Command>,
+    pub(crate) started: Vec<Command>,
+    /// The steps that join the groups, if it is the first of all nodes.
+    pub(crate) forming: Vec<Command>,
+    pub(crate) port: u16,
+    /// Its address, with the port if others share the address.
+    pub(crate) known_as: String,
+    pub(crate) primary: Option<Asking>,
+    pub(crate) owner: Option<Command>,
     pub(crate) healthy: Option<Command>,
     /// The logs besides that of the daemon.
     pub(crate) logs: Vec<String>,
@@ -43,23 +71,65 @@ pub(crate) struct Plan {
     /// The commands that hand the leadership to the nodes of these names.
     pub(crate) moves: BTreeMap<String, Command>,
     pub(crate) chores: Vec<Chore>,
+    /// The chores with a destination, by their names and that node's.
+    pub(crate) chores_to: BTreeMap<(String, String), Chore>,
     pub(crate) changes: Option<Changes>,
     pub(crate) digest: Option<Command>,
 }
 
 impl Plan {
+    /// Fills in a file with roles for nodes that do not exist, so that a wrong name in a template is found with its line.
+    pub(crate) fn try_roles(file: &AdapterFile) -> Result<(), Mistake> {
+        let (layout, Some(release)) = (file.layout(), file.release()) else {
+            return Ok(());
+        };
+        let nodes = Vec::from_iter(layout.nodes().iter().map(|it| Node::new(it, it)));
+        layout.groups().iter().try_for_each(|group| {
+            let Err(why) = Self::of(file, release, &group.among(&nodes)[0], &nodes) else {
+                return Ok(());
+            };
+            let (key, rest) = why.split_once(": ").unwrap_or(("", &why));
+            let keys = match key {
+                FORMING => vec!["launch", "bootstrap"],
+                OWNER => vec![OWNER],
+                _ => ["roles", &group.role]
+                    .into_iter()
+                    .chain(key.split('.'))
+                    .collect(),
+            };
+            Err((
+                keys.into_iter().map(str::to_owned).collect(),
+                rest.to_owned(),
+            ))
+        })
+    }
+
     pub(crate) fn of(
         file: &AdapterFile,
-        (launch, release): (&Launch, &Release),
+        release: &Release,
         node: &Node,
         nodes: &[Node],
     ) -> Result<Self, String> {
-        let home = launch::home(&file.name);
+        let (file, layout, ports) = (&file.for_node(node), file.layout(), file.ports(nodes));
+        let launch = file.launch.as_ref().ok_or("`launch` is missing")?;
+        let has_company = |node: &Node| {
+            !layout.is_empty()
+                && nodes
+                    .iter()
+                    .any(|it| it != node && it.address == node.address)
+        };
+        let name = if has_company(node) {
+            format!("{}-{node}", file.name)
+        } else {
+            file.name.clone()
+        };
+        let home = launch::home(&name);
         let data = format!("{home}/data");
         let site = Site {
             node,
             nodes,
             ports: (file.port, file.port.wrapping_add(1)),
+            roles: Some((&layout, &ports)).filter(|_| !layout.is_empty()),
             home: &home,
             data: &data,
         };
@@ -98,8 +168,8 @@ impl Plan {
         let daemon = Daemon {
             argv: release.daemon(argv),
             directory: home.clone(),
-            log: format!("/var/log/schism-{}.log", file.name),
-            pid_file: format!("/run/schism-{}.pid", file.name),
+            log: format!("/var/log/schism-{name}.log"),
+            pid_file: format!("/run/schism-{name}.pid"),
         };
 
         let mut logs: Vec<String> = Vec::new();
@@ -121,27 +191,62 @@ impl Plan {
             logs.push(path.display().to_string());
         }
         let operations = &file.operations;
-        let mut moves = BTreeMap::new();
-        for (to, moving) in nodes
+        let (mut moves, mates) = (BTreeMap::new(), site.mates(node));
+        for (to, moving) in mates
             .iter()
             .filter_map(|to| Some((to, operations.move_leader.as_ref()?)))
         {
             let scope = scope.with("to", site.described(to));
             moves.insert(to.name.clone(), script_in(&scope, "move_leader", moving)?);
         }
-        let mut chores = Vec::new();
+        let (mut chores, mut chores_to) = (Vec::new(), BTreeMap::new());
         for (name, chore) in &operations.chores {
             let key = format!("chores.{name}");
-            chores.push(Chore {
-                name: name.clone(),
-                run: script(&key, &chore.run)?
-                    .telling(&chore.run.0.fill(&scope).unwrap_or_default()),
-                look: asks(&key, &chore.look, ASKING)?,
-            });
+            let filled = |scope: &Scope| {
+                Ok::<_, String>(Chore {
+                    name: name.clone(),
+                    run: script_in(scope, &key, &chore.run)?
+                        .telling(&chore.run.0.fill(scope).unwrap_or_default()),
+                    look: script_in(scope, &key, &chore.look)?
+                        .idempotent()
+                        .deadline(ASKING),
+                })
+            };
+            if chore.to.is_some() && (layout.is_empty() || !chore.run.0.has("to")) {
+                return Err(format!(
+                    "{key}.to: it needs `roles`, and a `run` that uses the variable `to`"
+                ));
+            }
+            if !chore.run.0.has("to") {
+                chores.push(filled(&scope)?);
+                continue;
+            }
+            for (at, to) in destinations(&layout, chore.to.as_deref(), node, nodes)
+                .iter()
+                .enumerate()
+            {
+                let chore = filled(&scope.with("to", site.described(to)))?;
+                chores.extend((at == 0).then(|| chore.clone()));
+                chores_to.insert((name.clone(), to.name.clone()), chore);
+            }
         }
+        let steps = |scope: &Scope, key: &str, all: &[Script]| {
+            all.iter()
+                .map(|it| script_in(scope, key, it))
+                .collect::<Result<Vec<_>, _>>()
+        };
+        let known_as = |it: &Node| {
+            if has_company(it) {
+                format!("{}:{}", it.address, ports[&it.name])
+            } else {
+                it.address.clone()
+            }
+        };
         let member = Member {
             node,
-            nodes,
+            nodes: &mates,
+            known_as: &known_as,
+            started: &steps(&joining, "launch.started", &launch.started)?,
             daemon: &daemon,
             data: &data,
             setup: &Vec::from_iter(create.iter().cloned().chain(setup(&joining)?)),
@@ -151,14 +256,39 @@ impl Plan {
         let digest = file.health.digest.as_ref();
         let digest = digest.map(|it| it.words(&scope, &home)).transpose()?;
         let healthy = launch.healthy.as_ref();
-        let bootstrap = launch.bootstrap.iter();
         Ok(Self {
             shipment: launch.files.fill(&file.dir, &scope)?,
             create,
             setup: setup(&scope)?,
-            bootstrap: bootstrap
-                .map(|step| script("launch.bootstrap", step))
-                .collect::<Result<_, _>>()?,
+            bootstrap: steps(
+                &scope,
+                "launch.bootstrap",
+                if mates[0] == *node {
+                    &launch.bootstrap
+                } else {
+                    &[]
+                },
+            )?,
+            forming: steps(
+                &scope,
+                FORMING,
+                if nodes[0] == *node {
+                    &file.roles.bootstrap
+                } else {
+                    &[]
+                },
+            )?,
+            started: steps(&scope, "launch.started", &launch.started)?,
+            owner: file
+                .owner
+                .as_ref()
+                .filter(|_| layout.serves_clients(&node.name))
+                .map(|it| asks(OWNER, it, ASKING))
+                .transpose()?,
+            port: ports[&node.name],
+            known_as: known_as(node),
+            primary: file.primary.clone().map(|it| it.0),
+            chores_to,
             healthy: healthy
                 .map(|it| asks("launch.healthy", it, ASKING))
                 .transpose()?,

@@ -68,6 +68,11 @@ impl Files {
             .or_insert(copy);
     }
 
+    /// Returns these files with those of `shared` that have other paths.
+    pub(crate) fn over(self, shared: Self) -> Self {
+        Self(shared.0.into_iter().chain(self.0).collect())
+    }
+
     /// Returns the paths on this machine, as they are written.
     pub(crate) fn sources(&self) -> impl Iterator<Item = &PathBuf> {
         self.0

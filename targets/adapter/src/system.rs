@@ -158,6 +158,7 @@ impl Replicas for Attached {
                 node,
                 nodes: &self.nodes,
                 ports: (port, port.wrapping_add(1)),
+                roles: None,
                 home: "",
                 data: "",
             };

@@ -256,7 +256,12 @@ pub enum Remark {
         /// The step, and the reason.
         why: String,
     },
-    /// The run has nodes that serve no clients, such as sentinels.
+    /// The nodes have roles and groups.
+    Groups {
+        /// The groups.
+        groups: control::Layout,
+    },
+    /// The run has nodes that serve no clients. Only runs without `Groups` have this.
     Companions {
         /// Their names.
         nodes: Vec<String>,
@@ -329,7 +334,8 @@ pub struct Health {
     hidden: Vec<Hidden>,
     only_main_process: bool,
     untold: Option<String>,
-    /// The nodes that serve no clients.
+    layout: control::Layout,
+    /// The nodes that neither serve clients nor keep their data, such as sentinels.
     pub companions: Vec<String>,
     /// What the run was asked for.
     pub(crate) account: Option<reports::account::Account>,
@@ -343,6 +349,15 @@ pub struct Health {
 }
 
 impl Health {
+    /// Returns the groups that each need a majority. There are none if all nodes are one group.
+    pub(crate) fn quorums(&self) -> Vec<Vec<String>> {
+        let all = self.layout.groups();
+        all.iter()
+            .filter(|it| it.keeps_data && all.len() > 1)
+            .map(|it| it.nodes.clone())
+            .collect()
+    }
+
     /// Reads the file of a run.
     pub fn read(dir: &Path) -> Result<Self, Failure> {
         let path = dir.join(HEALTH);
@@ -357,6 +372,17 @@ impl Health {
                 Remark::OnlyMainProcess { .. } => health.only_main_process = true,
                 Remark::Stalled(it) => health.stalled = it,
                 Remark::Untold { why } => _ = health.untold.get_or_insert(why),
+                Remark::Groups { groups } => {
+                    // Behind routers, any group may have the data.
+                    let is_direct = groups
+                        .groups()
+                        .iter()
+                        .any(|it| it.serves_clients && it.keeps_data);
+                    health.companions = groups
+                        .keeping(|it| is_direct && !groups.serves_clients(it))
+                        .nodes();
+                    health.layout = groups;
+                }
                 Remark::Companions { nodes } => health.companions = nodes,
                 Remark::Warning(it) => health.warnings.push(it),
                 Remark::Cured {

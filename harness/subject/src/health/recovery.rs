@@ -38,7 +38,7 @@ impl Outcome {
         };
         let mut others = excused(excuses, recovery.until);
         // If most nodes are damaged, the cluster may have lost something although they answer.
-        if 2 * others.len() <= excuses.terms.nodes {
+        if share(excuses, &others).is_le() {
             others.retain(|(other, _)| !has_served(other));
         }
         if !others.is_empty() {
@@ -171,7 +171,17 @@ impl Outcome {
             .nodes
             .iter()
             .max_by_key(|it| (Some(&it.seen.node) == behind.as_ref(), it.refused));
-        let is_majority = writes.nodes.len() > absent.len() && !may_be_down;
+        // A node that has left its group is neither there nor absent.
+        let is_there = |node: &str| writes.nodes.iter().any(|it| it.seen.node == node);
+        let layout = excuses
+            .health
+            .layout
+            .keeping(|node| is_there(node) || absent.iter().any(|it| it == node));
+        let is_majority = !may_be_down
+            && match layout.groups() {
+                [] => writes.nodes.len() > absent.len(),
+                groups => groups.iter().all(|it| it.works_with(is_there)),
+            };
         let Some(first) = first.filter(|it| (it.refused > 0 || behind.is_some()) && is_majority)
         else {
             let remedy =
@@ -231,7 +241,7 @@ impl Outcome {
         is_theirs: bool,
     ) -> Vec<String> {
         let names = Vec::from_iter(others.iter().map(|(name, _)| name.clone()));
-        if !is_theirs && 2 * names.len() < excuses.terms.nodes {
+        if !is_theirs && share(excuses, &others).is_lt() {
             let text = format!(
                 "{what}; the cause may be {}, whose failure is excused",
                 names.join(" and ")
@@ -247,6 +257,16 @@ impl Outcome {
         }
         names
     }
+}
+
+/// Compares the excused nodes with half of the group that has the largest share of them.
+fn share(excuses: &Excuses<'_>, nodes: &[(String, Why)]) -> std::cmp::Ordering {
+    let groups = excuses.health.quorums();
+    let each = groups.iter().map(|group| {
+        (2 * nodes.iter().filter(|it| group.contains(&it.0)).count()).cmp(&group.len())
+    });
+    each.max()
+        .unwrap_or((2 * nodes.len()).cmp(&excuses.terms.nodes))
 }
 
 /// Returns the time at which an outage began: with the fault that has caused it, if a restart has shown that.

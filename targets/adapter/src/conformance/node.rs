@@ -43,6 +43,7 @@ impl OwnNode {
         let (port, peer) = (port?, peer?);
         let node = Node::new("n1", "127.0.0.1");
         let scope = launch.scope(Site {
+            roles: None,
             node: &node,
             nodes: std::slice::from_ref(&node),
             ports: (port, peer),

@@ -1,13 +1,12 @@
-//! Gives a mistake in `client` its line and column. That key is read as a whole, because only the target knows its options.
+//! Gives a mistake its line and column, if it shows only after the whole file was read.
 
 use std::fmt;
 
 use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, Visitor};
 use serde_yaml::Value;
 
-/// Returns the error for a key of `client` in a file with this text. If that key is missing, it points at `client`.
-pub(crate) fn mistake(text: &str, key: &str, why: &str) -> serde_yaml::Error {
-    let keys = &["client", key];
+/// Returns the error for the value under these keys, in a file with this text. If a key is missing, it points at the map around it.
+pub(crate) fn mistake(text: &str, keys: &[&str], why: &str) -> serde_yaml::Error {
     let error = Seek { keys, why }.deserialize(serde_yaml::Deserializer::from_str(text));
     error.err().unwrap_or_else(|| de::Error::custom(why))
 }
