@@ -418,6 +418,11 @@ impl RegisteredTarget {
             .collect()
     }
 
+    /// Returns whether each client is a process.
+    pub(crate) fn has_programs(&self) -> bool {
+        self.file.is_some_and(AdapterFile::has_programs)
+    }
+
     /// Returns the setups in which the target keeps its promises, as YAML.
     pub(crate) fn safe(&self) -> &'static str {
         let own = self.product.as_ref().map_or("", |p| p.safe);

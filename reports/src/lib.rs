@@ -44,6 +44,7 @@ mod overview;
 mod packed;
 pub mod promises;
 mod property;
+mod receivers;
 mod report;
 mod ribbon;
 mod series;

@@ -493,7 +493,10 @@ fn attempt(args: &AdapterTryArgs, terminal: &Terminal) -> Result<Exit, Failure> 
         ("outcome", &outcome),
         ("rule", &asked.rule),
     ] {
-        terminal.print(&format!("{name:<8} {}\n", inert(text, SHOWN)));
+        // A transaction has a line for each of its requests.
+        for line in text.split('\n') {
+            terminal.print(&format!("{name:<8} {}\n", inert(line, SHOWN)));
+        }
     }
     Ok(Exit::Pass)
 }

@@ -9,7 +9,7 @@ use subject::{
     revisions,
 };
 
-use crate::{args::ShowArgs, output::terminal::Terminal, publish::rejudge};
+use crate::{args::ShowArgs, output::terminal::Terminal, publish::rejudge, recorded::receivers};
 
 /// The part of a run to show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,6 +47,7 @@ pub(crate) fn show(args: &ShowArgs, terminal: &Terminal) -> Result<Exit, Failure
         Part::Op(number) => {
             let op = judged.history.op(report, number);
             let mut op = op.map_err(|e| Failure::usage(format!("{run}: {e}")))?;
+            op.name_receivers(report, &receivers::of(dir.path(), op.beside.iter()));
             op.revision = op.completed.and_then(|at| revisions::find(dir.path(), at));
             terminal.print(&match args.json {
                 true => format!(

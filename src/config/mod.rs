@@ -9,6 +9,7 @@ mod at;
 mod attach;
 mod cases;
 mod changed;
+mod clients;
 mod complaint;
 mod fault_options;
 mod keyed;
@@ -43,6 +44,7 @@ pub(crate) use self::schedule::Crashes;
 pub(crate) use self::{
     at::At,
     cases::{CaseConfig, Seeds},
+    clients::{CONCURRENCY, Clients},
     complaint::explain,
     keyed::{Expect, WorkloadName, Workloads},
     layers::{DEFAULTS, Layers, Origin},
@@ -52,7 +54,7 @@ pub(crate) use self::{
     sources::{EntryOf, Sources},
     suited::{FOR_CRASHES, FOR_EPISODES, FOR_STORIES},
     supervised::SupervisedConfig,
-    values::{Concurrency, Rate, Secret, SeedChoice},
+    values::{Rate, Secret, SeedChoice},
 };
 use crate::{
     args::RunArgs,
@@ -336,7 +338,7 @@ pub(crate) struct RunConfig {
     /// How long clients and faults run.
     pub(crate) time: Time,
     /// The number of clients.
-    pub(crate) concurrency: Concurrency,
+    pub(crate) concurrency: Clients,
     /// The number of calls to start per second.
     pub(crate) rate: Rate,
     /// The share of reads.

@@ -3,7 +3,7 @@
 use nemesis::Kind;
 use serde_yaml::{Mapping, Value};
 
-use super::{CRASHES, Config, LabChoice, Layers, STORY, SWEEP, target::target_of};
+use super::{CONCURRENCY, CRASHES, Config, LabChoice, Layers, STORY, SWEEP, target::target_of};
 
 /// The default faults for Kubernetes pods. Most pods cannot be paused.
 const FOR_PODS: &str = "partition,kill";
@@ -64,6 +64,9 @@ impl Layers {
             .find(|(word, _)| schedule == word || schedule.get(word).is_some());
         for &(path, value) in of_target.iter().chain(own.into_iter().flat_map(|it| it.1)) {
             self.replace_default(path, value);
+        }
+        if let Some(limited) = self.limited_clients(&self.tree["run"]["concurrency"]) {
+            self.replace_default(CONCURRENCY, &limited);
         }
         if let Ok(config) = self.config()
             && has_one_node(&config)

@@ -3,7 +3,7 @@
 use std::{fmt, path::PathBuf, str::FromStr};
 
 use generator::Seed;
-pub(crate) use workloads::pace::{Concurrency, Rate};
+pub(crate) use workloads::pace::Rate;
 
 /// A seed on the command line or in a file: `random`, or the seed of an earlier run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -271,10 +271,20 @@ impl Scene<'_> {
     fn send(&self, nodes: &[usize], errand: Errand) {
         let begun = || nodes.iter().map(|it| self.helm.begun(*it)).sum::<u64>();
         let before = begun();
-        nodes.iter().for_each(|node| self.helm.send(*node, errand));
+        let order = || nodes.iter().for_each(|node| self.helm.send(*node, errand));
+        order();
         self.insist(self.director.failover(), || {}, || self.helm.has_sent());
         let has_begun = || nodes.is_empty() || begun() > before;
-        if self.must_send && !has_begun() && !self.insist(AGAIN.1, || {}, has_begun) {
+        if !self.must_send || has_begun() || self.insist(AGAIN.1, || {}, has_begun) {
+            return;
+        }
+        // If a node has few clients, all may still wait for earlier calls.
+        let again = || {
+            if self.helm.has_sent() && !has_begun() {
+                order();
+            }
+        };
+        if !self.insist(self.stage.settle, again, has_begun) {
             self.director
                 .progress()
                 .miss("no client of these nodes was free");

@@ -9,7 +9,7 @@ use subject::{exit::Failure, judge::Circumstances};
 use crate::{
     process::{bug_report, signals::Signals},
     publish::pages,
-    recorded::causes,
+    recorded::{causes, receivers},
 };
 
 /// Checks the recorded history, and returns the report. Also returns a message if some results could not be written to disk.
@@ -31,7 +31,7 @@ pub(super) fn judge(
                 .map_or(Ok(()), |it| super::account::write(&run, it));
             let unwritten = pages::minimal(&run, &judged).err().or(account.err());
             Ok((
-                causes::told(run.path(), judged.report),
+                causes::told(run.path(), receivers::told(run.path(), judged.report)),
                 unwritten.map(|failure| failure.message),
             ))
         });

@@ -19,7 +19,7 @@ use crate::{
     args::OnUnknown,
     output::{terminal::Terminal, ui::Ui},
     publish::pages,
-    recorded::{causes, logs},
+    recorded::{causes, logs, receivers},
 };
 
 /// The result of a run that failed with an error before its first call to the target.
@@ -89,7 +89,7 @@ pub(crate) fn told(
     )?;
     said.append(&mut judged.told);
     judged.told = said;
-    judged.report = causes::told(dir.path(), judged.report);
+    judged.report = causes::told(dir.path(), receivers::told(dir.path(), judged.report));
     Ok(judged)
 }
 

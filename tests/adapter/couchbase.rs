@@ -14,16 +14,21 @@ use super::{Ended, Shell, bad, needs, support::ended, with, workloads::ALONE};
 
 const NEEDED: [&str; 2] = ["python3", "setpriv"];
 
-/// A mock of the query service. The options of the mock are explained in its source.
-struct Mock {
+/// A mock, by default of the query service. Its options are explained in its source.
+pub(super) struct Mock {
     child: Child,
-    at: String,
+    pub(super) at: String,
 }
 
 impl Mock {
     fn start(options: &[&str]) -> Self {
-        let program =
-            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/adapter/files/couchbase-mock.py");
+        Self::of("couchbase-mock.py", options)
+    }
+
+    pub(super) fn of(file: &str, options: &[&str]) -> Self {
+        let program = Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join("tests/adapter/files")
+            .join(file);
         let mut child = Command::new("setpriv")
             .args(["--pdeathsig", "KILL", "--", "python3"])
             .arg(program)

@@ -8,9 +8,11 @@ mod lab;
 mod library;
 mod lies;
 mod losses;
+mod receivers;
 mod runs;
 #[cfg(feature = "redis")]
 mod stranger;
+mod transactions;
 use crate::support;
 mod workloads;
 

@@ -7,7 +7,7 @@ use std::{
 
 use serde_json::Value;
 
-use super::{Ended, Shell, needs};
+use super::{Ended, Shell, needs, receivers::assert_n3_answered};
 use crate::support::root;
 
 fn with_adapter(keys: &str) -> Shell {
@@ -68,12 +68,14 @@ fn errors_mean_what_the_file_says_and_otherwise_nothing() {
     run_at(&shell, "times-out", 1, "set-full").code(0);
     assert_eq!(errors(&shell).map(|it| it > 0), [false, true]);
     run_at(&shell, "MOVED", 3, "list-append").code(0);
+    assert_n3_answered(&shell);
     assert_eq!(errors(&shell), [0, 0]);
 
     let shell = with_adapter("outcomes: { fail: ^ERR timed, redirect: ^NOTLEADER }");
     run_at(&shell, "times-out", 1, "set-full").code(1);
     assert_eq!(codes(&shell), ["aborted-read"]);
     run_at(&shell, "NOTLEADER", 3, "set-full").code(0);
+    assert_n3_answered(&shell);
     assert_eq!(errors(&shell), [0, 0]);
 }
 

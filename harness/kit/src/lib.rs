@@ -119,7 +119,7 @@ pub use release::{Deployment, FetchError, Release, Software, Source, Timers, Tin
 pub use released::{Attachment, Opening, Speaks, Via};
 pub use revisions::Revised;
 pub use rows::{Groups, Snapshot, TimestampedRows};
-pub use runner::{Client, NO_CONNECTION, Target};
+pub use runner::{Client, NO_CONNECTION, Target, sent_to};
 pub use server_each::most_named;
 pub use servers::{Login, Server, Servers, Tls, host_port};
 pub use service::{ClientFactory, Connector, Service};

@@ -26,6 +26,7 @@ use crate::{
     CutOff, Limits, RunClock, StopToken, Target, blocking,
     log::Log,
     phase::{Ending, PhaseSummary, RunError},
+    receiver,
     recorder::Recorder,
     sink::{Notice, Outcomes, Sink},
     worker::{Backoff, CLIENT_STUCK, Done, Job, LONGEST_BACKOFF, Worker},
@@ -44,7 +45,7 @@ const GULP: usize = 256;
 /// Makes the calls of a run against a target, with a fixed number of workers.
 pub struct Driver<O: Operation, T: Target<O>> {
     target: Arc<T>,
-    nodes: Vec<Node>,
+    nodes: Arc<[Node]>,
     limits: Limits,
     clock: RunClock,
     log: Arc<Log<O>>,
@@ -98,7 +99,7 @@ impl<O: Operation, T: Target<O>> Driver<O, T> {
         let mut driver = Self {
             target,
             cut_off: CutOff::new(nodes.len()),
-            nodes,
+            nodes: nodes.into(),
             limits,
             clock,
             log,
@@ -352,7 +353,8 @@ impl<O: Operation, T: Target<O>> Driver<O, T> {
             backoff: Backoff::default(),
             patience: self.cut_off.patience(node),
         };
-        self.tasks.spawn(worker.work(queue));
+        self.tasks
+            .spawn(receiver::among(Arc::clone(&self.nodes), worker.work(queue)));
         Desk {
             jobs,
             seat,

@@ -13,6 +13,7 @@ mod driver;
 mod limits;
 mod log;
 mod phase;
+mod receiver;
 mod recorder;
 mod sink;
 mod stop;
@@ -26,6 +27,7 @@ pub use cut_off::CutOff;
 pub use driver::Driver;
 pub use limits::Limits;
 pub use phase::{Ending, PhaseSummary, RunError};
+pub use receiver::sent_to;
 pub use sink::{
     Collector, Counters, ErrorCount, JournalSink, Notice, Outcomes, Second, Sink, SinkError,
     Snapshot,

@@ -34,7 +34,9 @@ use tokio::{
     time::{Instant, sleep_until, timeout},
 };
 
-use crate::{Client, Limits, StopToken, Target, cut_off::Patience, log::Log, sink::Notice};
+use crate::{
+    Client, Limits, StopToken, Target, cut_off::Patience, log::Log, receiver, sink::Notice,
+};
 
 /// The error class of a call that was not sent because there was no connection.
 pub const NO_CONNECTION: &str = "no-connection";
@@ -129,6 +131,8 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
             stop,
         } = job;
         let connected = self.connect(process, &stop).await;
+        // What a client sends while it connects is no part of the call.
+        receiver::take();
         if !self
             .log
             .invoke(self.seat, process, self.node_id, call.clone())
@@ -144,10 +148,9 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
             Outcome::Info(reason) => Outcome::Info(without_secrets(reason)),
             ok @ Outcome::Ok(_) => ok,
         };
+        let node = receiver::take().unwrap_or(self.node_id);
         // Record the end of the call before anything else, so that the recorded time is close to when the answer arrived.
-        let recorded = self
-            .log
-            .complete(self.seat, process, self.node_id, outcome.clone());
+        let recorded = self.log.complete(self.seat, process, node, outcome.clone());
         if let (Some(at), Outcome::Ok(_), Some((_, client))) = (recorded, &outcome, &self.client)
             && let Some(revision) = client.revision()
         {

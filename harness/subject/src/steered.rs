@@ -272,7 +272,8 @@ impl<O: Codec> Generator<O> for Steered<O> {
             };
             let spared = match errand {
                 Errand::Write if self.writing.iter().any(is_recent) => usize::MAX,
-                Errand::Burst => each / 4,
+                // Even of three clients, one is left for reads.
+                Errand::Burst => (each + 1) / 4,
                 Errand::Flood => each / 2,
                 Errand::Steady => each * 3 / 4,
                 Errand::Write | Errand::Reads => 0,
@@ -333,22 +334,22 @@ mod tests {
 
     use super::*;
 
-    fn steered<W: Workload>() -> (Helm, Scheduler<W::Op, Steered<W::Op>>) {
+    fn steered<W: Workload>(clients: usize) -> (Helm, Scheduler<W::Op, Steered<W::Op>>) {
         let conditions = Conditions {
             seed: Seed(1),
-            clients: 32,
+            clients,
             lacks: Default::default(),
             settle: Default::default(),
         };
         let calls = W::load(&Default::default(), &conditions).unwrap().calls;
         let helm = Helm::new(2);
         let steered = Steered::new(helm.clone(), calls, Some(W::is_read), W::changes);
-        (helm, Scheduler::new(32, steered))
+        (helm, Scheduler::new(clients, steered))
     }
 
     #[test]
     fn a_workload_that_must_read_before_it_writes_may_do_so() {
-        let (helm, mut scheduler) = steered::<Banks>();
+        let (helm, mut scheduler) = steered::<Banks>(32);
         let sent = |scheduler: &mut Scheduler<_, _>, node| {
             helm.send(node, Errand::Write);
             match scheduler.poll(Nanos(0)) {
@@ -373,16 +374,18 @@ mod tests {
 
     #[test]
     fn a_burst_leaves_clients_for_reads_and_no_read_repeats_a_write() {
-        let (helm, mut scheduler) = steered::<ListAppend>();
-        let mut sent = |errand| {
-            (0..50).for_each(|_| helm.send(1, errand));
-            Vec::from_iter(std::iter::from_fn(|| match scheduler.poll(Nanos(0)) {
-                Step::Start(worker, _, call) => Some((worker % 2, ListAppend::changes(&call))),
-                _ => None,
-            }))
-        };
-        assert_eq!(sent(Errand::Burst), [(1, true); 12]);
-        assert!(sent(Errand::Write).is_empty() && sent(Errand::Flood).is_empty());
-        assert_eq!(sent(Errand::Reads), [(1, false); 4]);
+        for (clients, writes, reads) in [(32, 12, 4), (6, 2, 1)] {
+            let (helm, mut scheduler) = steered::<ListAppend>(clients);
+            let mut sent = |errand| {
+                (0..50).for_each(|_| helm.send(1, errand));
+                Vec::from_iter(std::iter::from_fn(|| match scheduler.poll(Nanos(0)) {
+                    Step::Start(worker, _, call) => Some((worker % 2, ListAppend::changes(&call))),
+                    _ => None,
+                }))
+            };
+            assert_eq!(sent(Errand::Burst), vec![(1, true); writes]);
+            assert!(sent(Errand::Write).is_empty() && sent(Errand::Flood).is_empty());
+            assert_eq!(sent(Errand::Reads), vec![(1, false); reads]);
+        }
     }
 }

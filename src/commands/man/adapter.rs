@@ -5,7 +5,7 @@ use clap_mangen::roff::{Roff, bold, roman};
 use super::adapter_keys::{GROUPS, VALUES};
 
 /// The title, the text and the example of each section.
-const PARTS: [(&str, &str, &str); 11] = [
+const PARTS: [(&str, &str, &str); 12] = [
     (
         "OVER HTTP",
         "Each call becomes one request. schism replaces {key}, {value}, {from} and {to}, and escapes them in paths. In json, a \
@@ -29,6 +29,14 @@ const PARTS: [(&str, &str, &str); 11] = [
          { get: \"/{space}\", value: \"$.accounts\" }     # {\"0\": 100, \"1\": 100}\n    transfer: { post: \"/{space}\", json: { from: \
          \"{from}\", to: \"{to}\", amount: \"{amount}\" }, mismatch: 409 }\n  counter:\n    add:  { post: \"/{space}/sum\", json: \"{value}\" \
          }\n    read: { get: \"/{space}/sum\", value: \"$.sum\" }",
+    ),
+    (
+        "TRANSACTIONS OF SEVERAL REQUESTS",
+        "Under list-append, rw-register or bank, transaction makes each call from begin, a request for each step, and commit. keep \
+         takes values from an answer for the later requests. Any error before the commit is fail. The answer to the commit follows outcomes.",
+        "ops:\n  list-append:\n    transaction:\n      begin:  { post: /txns, keep: { id: $.id } }\n      read:   \
+         { get: \"/txns/{id}/{space}/{key}\", value: $.value, absent: 404 }\n      append: { post: \"/txns/{id}/{space}/{key}\", json: \"{value}\" }\n      commit: \
+         { post: \"/txns/{id}\", mismatch: 409 }\n      abort:  { delete: \"/txns/{id}\" }",
     ),
     (
         "OUTCOMES",
@@ -57,7 +65,8 @@ const PARTS: [(&str, &str, &str); 11] = [
          JSON from standard input and writes its answers to standard output, and nothing else. Its standard error is kept in the \
          run's folder adapter/, next to copies of this file and of the program, without anything that looks like a secret; schism \
          run -v shows the standard error live. Unknown fields in a line are not an error. If a call misses its deadline, or if the program \
-         exits, the call is info, and schism restarts the program.",
+         exits, the call is info, and schism restarts the program. Unless run.concurrency is set, there are at most 24 clients, or one for each \
+         node. If a call went to another node than addr, its answer may say so in the field node, with a name or an entry of nodes.",
         "adapter: mydb\nport: 7000\nstdio: python3 adapter.py\n\n\
          schism sends  {\"hello\":{\"v\":1,\"node\":\"n1\",\"addr\":\"10.0.0.1:7000\",\"nodes\":[\"10.0.0.1:7000\"],\"deadline_ms\":5000}}\n\
          program says  {\"ready\":{\"v\":1,\"ops\":[\"read\",\"write\",\"cas\"]}}\n\
@@ -190,6 +199,7 @@ mod tests {
         let [
             (.., ops),
             (.., others),
+            (.., transaction),
             (.., outcomes),
             (.., client),
             (.., library),
@@ -211,6 +221,7 @@ mod tests {
             library.to_owned(),
             format!("{ops}\n{outcomes}\n{launch}\n"),
             format!("adapter: mydb\nport: 7000\n{others}\n"),
+            format!("adapter: mydb\nport: 7000\n{transaction}\n"),
             format!("{program}\n{launch}\n{health}\n"),
             format!("adapter: mydb\nport: 7000\n{corrupt}\n"),
         ] {

@@ -11,7 +11,7 @@ pub(super) struct Group {
     pub(super) keys: &'static [(&'static str, &'static str)],
 }
 
-pub(super) const GROUPS: [Group; 16] = [
+pub(super) const GROUPS: [Group; 17] = [
     Group {
         title: "The top level",
         about: "A file needs `adapter`, and either `ops` or `stdio`. Paths are relative to the file.",
@@ -147,6 +147,32 @@ pub(super) const GROUPS: [Group; 16] = [
             (
                 "each",
                 "For `prepare`: a setting of the workload, such as `accounts`. The request is sent that often, with `{each}` from 0.",
+            ),
+            (
+                "keep",
+                "In a `transaction`: new placeholders for the later requests and their headers, each with a JSONPath or the name of a header of the answer. `begin` sets them, and later answers may renew them.",
+            ),
+        ],
+    },
+    Group {
+        title: "transaction",
+        about: "Under `list-append`, `rw-register` or `bank` in `ops`. Its requests make the calls that have no request of their own. Any error before the commit is `fail`.",
+        place: "ops: { bank: { transaction: { KEY } } }",
+        keys: &[
+            ("begin", "Begins a transaction."),
+            ("read", "Reads `{key}`."),
+            ("write", "Sets `{key}` to `{value}`."),
+            (
+                "append",
+                "For `list-append`, in place of `write`: adds `{value}` to the list at `{key}`.",
+            ),
+            (
+                "commit",
+                "Commits. Its `mismatch` and `outcomes` say how the call ended.",
+            ),
+            (
+                "abort",
+                "Optional. It is sent after any error, and its answer is ignored.",
             ),
         ],
     },

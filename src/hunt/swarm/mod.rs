@@ -569,6 +569,10 @@ impl Swarm {
         value: impl serde::Serialize,
     ) -> Result<(), Failure> {
         let value = serde_yaml::to_value(value).map_err(|e| Failure::usage(e.to_string()))?;
+        let value = match path {
+            crate::config::CONCURRENCY => layers.limited_clients(&value).map_or(value, Into::into),
+            _ => value,
+        };
         match self.is_free(path) {
             true => layers.set(path, value, HUNT),
             false => Ok(()),

@@ -113,15 +113,7 @@ impl Asked<Value> {
                     let said = Call::of::<O>(call);
                     let reads =
                         |value: &Value| returned::<O>(call, value, Reading::Lenient).is_ok();
-                    let is_corrupt = match unreadable {
-                        Unreadable::Auto => garbage::is_in(&value, &said, reads),
-                        Unreadable::Corrupt => true,
-                        Unreadable::Strange => false,
-                    };
-                    match is_corrupt {
-                        true => garbage::corrupt(&said, &value.to_string()),
-                        false => garbage::strange(&said, &why),
-                    }
+                    garbage::judge(unreadable, &value, &said, reads, &why)
                 }
             },
             Outcome::Fail(why) => Outcome::Fail(why),
@@ -160,7 +152,7 @@ fn returned<O: Codec>(
 }
 
 /// Replaces each string that contains just an integer with this integer.
-fn numbers(value: Value) -> Value {
+pub(crate) fn numbers(value: Value) -> Value {
     match value {
         Value::String(text) => match text.trim().parse::<i64>() {
             Ok(number) => json!(number),

@@ -17,7 +17,7 @@ use crate::{
     AdapterFile, Address, Means,
     call::{Asked, Call, Reading},
     garbage::Unreadable,
-    http::HttpClient,
+    http::{Herald, HttpClient},
     spoken,
     stdio::{Opening, READY, StdioClient},
 };
@@ -47,6 +47,13 @@ impl Complaints {
     /// Sets the directory. Does nothing if the directory is already set.
     pub fn keep_in(&self, directory: PathBuf) {
         let _ = self.0.set(directory);
+    }
+}
+
+impl AdapterFile {
+    /// Returns whether each client is a process of its own.
+    pub fn has_programs(&self) -> bool {
+        matches!(self.means, Means::Stdio(_)) && self.client().is_none() && !self.is_exclusive()
     }
 }
 
@@ -115,7 +122,14 @@ impl AdapterTarget {
                 let outcomes = Arc::clone(outcomes);
                 let what = (&**ops, workload);
                 Asks::Http(
-                    HttpClient::connect(address, what, &self.space, outcomes, *timeout).await?,
+                    HttpClient::connect(
+                        address,
+                        what,
+                        &self.space,
+                        outcomes,
+                        (*timeout, self.deadline),
+                    )
+                    .await?,
                 )
             }
             Means::Stdio(_) => Asks::Stdio(Box::new(self.program(node, Some(workload)).await?)),
@@ -154,7 +168,7 @@ impl AdapterTarget {
             directory: is_here.then_some(&self.file.dir),
             node: &node.name,
             address: self.addresses.get(&node.name).ok_or("no such node")?,
-            nodes: self.addresses.values().map(ToString::to_string).collect(),
+            nodes: &self.addresses,
             workload,
             space: &self.space,
             options: &self.file.shared["options"],
@@ -282,6 +296,13 @@ impl AdapterClient {
     /// Returns whether the adapter supports compare-and-set.
     pub fn has_cas(&self) -> bool {
         self.offers("cas")
+    }
+
+    /// Has `herald` hear the name of each request of a transaction, just before it is sent.
+    pub(crate) fn announce_to(&mut self, herald: impl Fn(&str) + Send + Sync + 'static) {
+        if let Asks::Http(client) = &mut self.asks {
+            client.herald = Some(Herald(Box::new(herald)));
+        }
     }
 
     /// Returns the adapter's program, if it has one.

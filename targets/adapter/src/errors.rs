@@ -9,7 +9,7 @@ pub(crate) const CONNECTION_LOST: ErrorClass = ErrorClass::new(
 );
 pub(crate) const CLIENT_TIMEOUT: ErrorClass = ErrorClass::new(
     "client-timeout",
-    "no answer came within the adapter's own `timeout`; its rule for `timeout` decides whether the call may have taken effect",
+    "no answer came within the adapter's own `timeout`; its rule for `timeout` decides whether the call may have taken effect. Or a transaction was too slow, and sent no commit",
 );
 pub(crate) const REFUSED: ErrorClass = ErrorClass::new(
     "refused",

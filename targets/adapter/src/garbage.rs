@@ -36,9 +36,28 @@ pub(crate) enum Unreadable {
     Strange,
 }
 
+/// Returns the outcome of a call whose answer cannot be read, for the reason `why`.
+pub(crate) fn judge<R>(
+    rule: Unreadable,
+    answer: &Value,
+    call: &Call,
+    reads: impl Fn(&Value) -> bool,
+    why: &str,
+) -> Outcome<R> {
+    let is_corrupt = match rule {
+        Unreadable::Auto => is_in(answer, call, reads),
+        Unreadable::Corrupt => true,
+        Unreadable::Strange => false,
+    };
+    match is_corrupt {
+        true => corrupt(call, &answer.to_string()),
+        false => strange(call, why),
+    }
+}
+
 /// Returns whether an answer has the form that the call expects, but with garbage in place of a stored value. `reads` says
 /// whether the workload can read an answer. An answer of another form is more likely a mistake in the adapter than in the database.
-pub(crate) fn is_in(answer: &Value, call: &Call, reads: impl Fn(&Value) -> bool) -> bool {
+fn is_in(answer: &Value, call: &Call, reads: impl Fn(&Value) -> bool) -> bool {
     let fits = |sound: Value| {
         let mut found = false;
         let mended = mend(answer, call, &sound, &mut found);

@@ -1,22 +1,29 @@
 //! Calls a database over HTTP. The user describes the requests in the adapter's configuration file, called "the file" below.
 
+mod transaction;
+
 use std::{sync::Arc, time::Duration};
 
 use history::{Key, Outcome, Reason};
+use reqwest::header::HeaderMap;
 use serde_json::{Value, json};
 use tokio::{net::TcpStream, time::timeout};
 
+pub(crate) use self::transaction::Herald;
 use crate::{
     Address, Ops, Outcomes, Symptom, Verdict,
     call::{Asked, Call},
     errors::{CAS_MISMATCH, REFUSED},
     garbage::{self, Unreadable},
     ops::{Body, Functions, PREPARE, Request},
+    spoken::Spoken,
 };
 
 /// The time limit for opening a connection. A node that is cut off does not even refuse connections, so without a limit,
 /// clients would keep waiting for that node.
 const CONNECT: Duration = Duration::from_secs(1);
+/// The time limit of the transaction that opens the accounts of a bank.
+const OPENING: Duration = Duration::from_secs(20);
 /// The maximum size of an answer in bytes. The value in a longer answer is not read.
 const LIMIT: usize = 1 << 20;
 /// The maximum number of characters of a request or an answer that are quoted in a message.
@@ -28,6 +35,13 @@ pub struct HttpClient {
     http: reqwest::Client,
     base: String,
     functions: Functions,
+    /// The requests of a transaction. They make the calls that have no request of their own.
+    steps: Option<Functions>,
+    /// The functions of the workload.
+    all: &'static [&'static str],
+    pub(crate) herald: Option<Herald>,
+    /// The time limit of a call.
+    deadline: Duration,
     space: String,
     outcomes: Arc<Outcomes>,
 }
@@ -39,7 +53,7 @@ impl HttpClient {
         (ops, workload): (&Ops, &str),
         space: &str,
         outcomes: Arc<Outcomes>,
-        own_timeout: Option<Duration>,
+        (own_timeout, deadline): (Option<Duration>, Duration),
     ) -> Result<Self, String> {
         let functions = ops.of(workload).ok_or_else(|| {
             let there = ops.workloads().join(", ");
@@ -59,6 +73,10 @@ impl HttpClient {
             http: builder.build().map_err(|e| kit::causes(&e))?,
             base: format!("http://{address}"),
             functions: functions.clone(),
+            steps: ops.transaction(workload).cloned(),
+            all: Spoken::named(workload).map_or(&[], |it| it.functions),
+            herald: None,
+            deadline,
             space: space.to_owned(),
             outcomes,
         })
@@ -66,13 +84,26 @@ impl HttpClient {
 
     /// Returns whether the file has a request for this function.
     pub(crate) fn offers(&self, f: &str) -> bool {
-        self.functions.contains_key(f) || f == "drain" && self.functions.contains_key("dequeue")
+        self.functions.contains_key(f)
+            || self.steps_of(f).is_some()
+            || f == "drain" && self.functions.contains_key("dequeue")
+    }
+
+    /// Returns the requests of the transaction that makes the calls of this function, if one does.
+    fn steps_of(&self, f: &str) -> Option<&Functions> {
+        self.steps
+            .as_ref()
+            .filter(|_| self.all.contains(&f) && !self.functions.contains_key(f))
     }
 
     /// Returns what it means if a successful answer to this function cannot be read.
     pub(crate) fn unreadable(&self, f: &str) -> Unreadable {
         let dequeue = || self.functions.get("dequeue").filter(|_| f == "drain");
-        let request = self.functions.get(f).or_else(dequeue);
+        let request = self
+            .functions
+            .get(f)
+            .or_else(dequeue)
+            .or_else(|| self.steps_of(f)?.get("read"));
         request
             .map(|request| request.unreadable)
             .unwrap_or_default()
@@ -80,24 +111,35 @@ impl HttpClient {
 
     /// Creates the objects that the calls need, such as tables.
     pub(crate) async fn prepare(&mut self, settings: &Value) -> Result<(), String> {
-        let Some(request) = self.functions.get(PREPARE) else {
-            return Ok(());
-        };
         let call = Call {
             f: PREPARE,
             key: None,
             value: settings.clone(),
         };
+        if let Some(request) = self.functions.get(PREPARE) {
+            self.create(request, &call).await?;
+        }
+        let Some(steps) = self.steps.as_ref().filter(|_| self.offers("transfer")) else {
+            return Ok(());
+        };
+        match transaction::make(self, steps, &call, OPENING).await.outcome {
+            Outcome::Ok(_) => Ok(()),
+            Outcome::Fail(why) | Outcome::Info(why) => Err(format!("opening the accounts: {why}")),
+        }
+    }
+
+    /// Sends the request `prepare`, as often as it says.
+    async fn create(&self, request: &Request, call: &Call) -> Result<(), String> {
         let times = match &request.each {
             None => 1,
-            Some(each) => settings[each]
+            Some(each) => call.value[each]
                 .as_u64()
                 .ok_or_else(|| format!("`each`: {each} is not a number"))?,
         };
         for n in 0..times {
-            let mut places = self.places(&call);
+            let mut places = self.places(call);
             places.push(("each", json!(n)));
-            let asked = self.asked(request, &places, &call).await;
+            let asked = self.asked(request, &places, call).await;
             match asked.outcome {
                 Outcome::Ok(_) => {}
                 // The object exists already.
@@ -112,6 +154,9 @@ impl HttpClient {
 
     /// Makes a call.
     pub(crate) async fn ask(&mut self, call: &Call) -> Asked<Value> {
+        if let Some(steps) = self.steps_of(call.f) {
+            return transaction::make(self, steps, call, self.deadline).await;
+        }
         match self.functions.get(call.f) {
             Some(request) => self.asked(request, &self.places(call), call).await,
             None if call.f == "drain" && self.offers("drain") => self.drain(call).await,
@@ -173,13 +218,9 @@ impl HttpClient {
     ) -> Asked<Value> {
         let (told, answer) = self.exchange(request, places).await;
         let (outcome, rule) = self.judge(request, call, &answer);
-        let response = match answer {
-            Answer::Whole { status, text, .. } => format!("HTTP {status}  {}", brief(&text)),
-            Answer::None(symptom, why) => format!("{symptom}: {why}"),
-        };
         Asked {
             request: told,
-            response,
+            response: answer.words(),
             outcome,
             rule,
         }
@@ -192,6 +233,9 @@ impl HttpClient {
             .http
             .request(request.method.clone(), format!("{}{path}", self.base))
             .headers(request.headers.clone());
+        for (name, value) in &request.filled {
+            sent = sent.header(name, value.text(places));
+        }
         match &request.body {
             Body::None => {}
             Body::Json(shape) => {
@@ -221,6 +265,7 @@ impl HttpClient {
                             let too_long = bytes.len() > LIMIT;
                             break Answer::Whole {
                                 status,
+                                headers: std::mem::take(response.headers_mut()),
                                 text,
                                 too_long,
                             };
@@ -296,10 +341,20 @@ impl HttpClient {
 enum Answer {
     Whole {
         status: u16,
+        headers: HeaderMap,
         text: String,
         too_long: bool,
     },
     None(Symptom, String),
+}
+
+impl Answer {
+    fn words(&self) -> String {
+        match self {
+            Self::Whole { status, text, .. } => format!("HTTP {status}  {}", brief(text)),
+            Self::None(symptom, why) => format!("{symptom}: {why}"),
+        }
+    }
 }
 
 fn lost(e: &reqwest::Error) -> Answer {
@@ -366,6 +421,10 @@ mod tests {
             http: reqwest::Client::new(),
             base: String::new(),
             functions: ops.of("register").unwrap().clone(),
+            steps: None,
+            all: &[],
+            herald: None,
+            deadline: Duration::ZERO,
             space: String::new(),
             outcomes: Arc::default(),
         };
@@ -375,6 +434,7 @@ mod tests {
         };
         let answer = Answer::Whole {
             status,
+            headers: HeaderMap::new(),
             text: text.to_owned(),
             too_long: text.len() > LIMIT,
         };

@@ -12,6 +12,8 @@
 //!     read: { get: "/counters/{key}", value: "$.sum" }
 //! ```
 
+mod transaction;
+
 use std::{collections::BTreeMap, fmt};
 
 use reqwest::{
@@ -25,6 +27,7 @@ use serde::{
 use serde_json::Value;
 use serde_json_path::JsonPath;
 
+use self::transaction::{Kept, MISPLACED, TRANSACTION};
 use crate::{
     garbage::Unreadable,
     rules::{Symptom, Symptoms},
@@ -54,7 +57,11 @@ pub(crate) const PREPARE: &str = "prepare";
 
 /// The requests of an HTTP adapter, by workload and function.
 #[derive(Debug, Clone)]
-pub struct Ops(BTreeMap<&'static str, Functions>);
+pub struct Ops {
+    functions: BTreeMap<&'static str, Functions>,
+    /// The requests of `transaction`, for the workloads that have this key.
+    transactions: BTreeMap<&'static str, Functions>,
+}
 
 /// The requests of a workload, by function.
 pub(crate) type Functions = BTreeMap<&'static str, Request>;
@@ -62,14 +69,19 @@ pub(crate) type Functions = BTreeMap<&'static str, Request>;
 impl Ops {
     /// Returns the names of the workloads that the adapter serves.
     pub fn workloads(&self) -> Vec<&'static str> {
-        let is_there = |w: &&Spoken| self.0.contains_key(w.name);
+        let is_there = |w: &&Spoken| self.functions.contains_key(w.name);
         let there = spoken::all().iter().filter(is_there);
         there.map(|w| w.name).collect()
     }
 
     /// Returns the requests of a workload.
     pub(crate) fn of(&self, workload: &str) -> Option<&Functions> {
-        self.0.get(workload)
+        self.functions.get(workload)
+    }
+
+    /// Returns the requests of a workload's transactions, if each takes several.
+    pub(crate) fn transaction(&self, workload: &str) -> Option<&Functions> {
+        self.transactions.get(workload)
     }
 }
 
@@ -124,14 +136,18 @@ impl<'de> Visitor<'de> for Both {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Ops, A::Error> {
         let mut plain = Plain::default();
-        let mut all = BTreeMap::new();
+        let (mut all, mut transactions) = (BTreeMap::new(), BTreeMap::new());
         while let Some(name) = map.next_key::<String>()? {
             if let Some(workload) = Spoken::named(&name) {
-                let functions = map.next_value_seed(Under(workload))?;
+                let (functions, steps) = map.next_value_seed(Under(workload))?;
+                transactions.extend(steps.map(|it| (workload.name, it)));
                 if all.insert(workload.name, functions).is_some() {
                     return Err(duplicate(&name));
                 }
                 continue;
+            }
+            if name == TRANSACTION {
+                return Err(de::Error::custom(MISPLACED));
             }
             let known = spoken::names().iter().find(|known| **known == name);
             let f = known.ok_or_else(|| de::Error::unknown_field(&name, spoken::names()))?;
@@ -147,7 +163,10 @@ impl<'de> Visitor<'de> for Both {
             }
         }
         plain.divide(&mut all).map_err(de::Error::custom)?;
-        Ok(Ops(all))
+        Ok(Ops {
+            functions: all,
+            transactions,
+        })
     }
 }
 
@@ -223,28 +242,37 @@ fn unused(f: &str, served: &[&Spoken]) -> String {
     }
 }
 
-/// A reader for the functions under the name of a workload.
+/// A reader for the functions under the name of a workload, and for its `transaction`.
 struct Under(&'static Spoken);
 
 impl<'de> DeserializeSeed<'de> for Under {
-    type Value = Functions;
-    fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<Functions, D::Error> {
+    type Value = (Functions, Option<Functions>);
+    fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<Self::Value, D::Error> {
         from.deserialize_map(self)
     }
 }
 
 impl<'de> Visitor<'de> for Under {
-    type Value = Functions;
+    type Value = (Functions, Option<Functions>);
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let functions = self.0.functions.join(" and ");
         write!(f, "the requests of {}: {functions}", self.0.name)
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Functions, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
         let Self(workload) = self;
-        let mut functions = Functions::new();
+        let (mut functions, mut steps) = (Functions::new(), None);
         while let Some(name) = map.next_key::<String>()? {
+            if name == TRANSACTION {
+                let read = map
+                    .next_value::<transaction::Section>()?
+                    .steps(workload.name);
+                if steps.replace(read.map_err(de::Error::custom)?).is_some() {
+                    return Err(duplicate(&name));
+                }
+                continue;
+            }
             let mut known = workload.functions.iter().chain([&PREPARE]);
             let Some(f) = known.find(|known| **known == name) else {
                 return Err(de::Error::unknown_field(&name, workload.functions));
@@ -255,11 +283,14 @@ impl<'de> Visitor<'de> for Under {
             }
         }
         match workload.needs().find(|f| !functions.contains_key(f)) {
-            None => Ok(functions),
-            Some(missing) => Err(de::Error::custom(format!(
+            None if steps.is_some() => Err(de::Error::custom(
+                "`transaction` would never be used, because each function has a request of its own",
+            )),
+            Some(missing) if steps.is_none() => Err(de::Error::custom(format!(
                 "{}: `{missing}` is missing",
                 workload.name
             ))),
+            _ => Ok((functions, steps)),
         }
     }
 }
@@ -317,6 +348,8 @@ struct RequestSection {
     corrupt: Option<Symptoms>,
     unreadable: Option<Unreadable>,
     each: Option<String>,
+    #[serde(default)]
+    keep: BTreeMap<String, Kept>,
 }
 
 /// A request, and the meaning of its answer.
@@ -335,6 +368,10 @@ pub struct Request {
     pub(crate) unreadable: Unreadable,
     /// The name of the setting that says how many times the request is sent, such as `accounts`.
     pub(crate) each: Option<String>,
+    /// The values that the later requests of a transaction take from the answer, by their placeholders.
+    pub(crate) keep: BTreeMap<String, Kept>,
+    /// The headers with placeholders, which only a transaction has.
+    pub(crate) filled: Vec<(String, Template)>,
 }
 
 /// A path to a value in a JSON document.
@@ -382,6 +419,9 @@ impl Request {
             return Err(format!(
                 "{path:?} is not a path: it must begin with a slash, and must not include the server's address"
             ));
+        }
+        if !said.keep.is_empty() {
+            return Err("`keep` applies only to the requests of a `transaction`".to_owned());
         }
         let mut places: Vec<&str> = places.iter().map(String::as_str).collect();
         if let Some(each) = &said.each {
@@ -438,6 +478,8 @@ impl Request {
             corrupt,
             unreadable: said.unreadable.unwrap_or_default(),
             each: said.each,
+            keep: BTreeMap::new(),
+            filled: Vec::new(),
         })
     }
 }
@@ -563,6 +605,32 @@ mod tests {
             ),
         ] {
             let said = read(&yaml).unwrap_err();
+            assert!(said.contains(told) && said.contains("line "), "{said}");
+        }
+    }
+
+    #[test]
+    fn mistakes_in_a_transaction_are_refused() {
+        let good = "bank: { transaction: { begin: { post: /, keep: { id: $.id } }, read: { get: '/{id}/{key}' }, \
+                    write: { put: /, headers: { t: '{id}' } }, commit: { patch: / } } }";
+        assert_eq!(served(good), ["bank"]);
+        for (old, new, told) in [
+            ("bank", "queue", "belongs under"),
+            ("write", "append", "needs `write`"),
+            ("commit", "abort", "missing field `commit`"),
+            ("id: $", "key: $", "no name for a new placeholder"),
+            ("$.id", "'a b'", "neither a JSONPath"),
+            ("post: /", "post: '/{id}'", "unknown placeholder {id}"),
+            ("'{id}'", "'{di}'", "unknown placeholder {di}"),
+            ("patch: /", "patch: /, absent: 404", "only to `read`"),
+            ("put: /", "put: /, keep: { at: etag }", "can only renew"),
+            (
+                "bank: {",
+                "rw-register: { txn: { get: / },",
+                "never be used",
+            ),
+        ] {
+            let said = read(&good.replace(old, new)).unwrap_err();
             assert!(said.contains(told) && said.contains("line "), "{said}");
         }
     }

@@ -25,16 +25,19 @@
 //! ```
 //!
 //! In both versions, the reply `{"id":2,"corrupt":"4x2"}` says that the call met a stored value which no client could have written.
+//! Any reply may name the node that got the call, by its name or by its entry in `nodes`: `{"id":2,"ok":93,"node":"10.0.0.2:7000"}`.
 //!
 //! The program should print only protocol lines to its standard output. Other lines have no effect, but the first few are kept to
 //! show to the user. If the program exits or misses a deadline, the outcome of its call is `info`, and the program is started
 //! again for the next call.
 
 use std::{
+    collections::BTreeMap,
     fs, io,
     os::fd::OwnedFd,
     path::{Path, PathBuf},
     process::Stdio,
+    sync::Arc,
     time::Duration,
 };
 
@@ -77,7 +80,7 @@ pub(crate) struct Opening<'a> {
     pub(crate) directory: Option<&'a Path>,
     pub(crate) node: &'a str,
     pub(crate) address: &'a Address,
-    pub(crate) nodes: Vec<String>,
+    pub(crate) nodes: &'a Arc<BTreeMap<String, Address>>,
     /// The workload of the client. It is `None` if the program is started just to find out which workloads it serves.
     pub(crate) workload: Option<&'a str>,
     /// The name that separates this run's data from the data of other runs.
@@ -101,6 +104,7 @@ pub struct StdioClient {
     deadline: Duration,
     last: u64,
     strays: Vec<String>,
+    nodes: Arc<BTreeMap<String, Address>>,
 }
 
 /// A version of the protocol.
@@ -201,6 +205,7 @@ impl StdioClient {
             deadline,
             last: 0,
             strays: Vec::new(),
+            nodes: Arc::clone(nodes),
         };
         let hello = json!({ "hello": {
             // Programs for version 1 may require this field.
@@ -211,7 +216,7 @@ impl StdioClient {
             "options": options,
             "node": node,
             "addr": address.to_string(),
-            "nodes": nodes,
+            "nodes": Vec::from_iter(nodes.values().map(ToString::to_string)),
             "deadline_ms": u64::try_from(deadline.as_millis()).unwrap_or(u64::MAX),
         } });
         let ready = async {
@@ -475,8 +480,14 @@ impl StdioClient {
                 Err(e) => return Err(e.to_string()),
             };
             match read(&line) {
-                Some((id, reply)) if id == self.last => return Ok(reply),
-                Some((id, _)) if id < self.last => {}
+                Some((id, reply, node)) if id == self.last => {
+                    if let Some(Value::String(node)) = &node {
+                        let at = self.nodes.iter().find(|(_, at)| at.to_string() == *node);
+                        kit::sent_to(at.map_or(node, |(name, _)| name));
+                    }
+                    return Ok(reply);
+                }
+                Some((id, ..)) if id < self.last => {}
                 _ => self.stray(line),
             }
         }
@@ -543,8 +554,8 @@ pub(crate) fn kept(directory: &Path, node: &str) -> io::Result<Stdio> {
     files::secrets::stream_into(fs::File::options().append(true).create(true).open(path)?)
 }
 
-/// Returns the ID in a reply, and the reply itself.
-fn read(line: &str) -> Option<(u64, Reply)> {
+/// Returns the ID in a reply, the reply itself, and its field `node`.
+fn read(line: &str) -> Option<(u64, Reply, Option<Value>)> {
     let Value::Object(mut reply) = serde_json::from_str(line).ok()? else {
         return None;
     };
@@ -553,6 +564,7 @@ fn read(line: &str) -> Option<(u64, Reply)> {
         Value::String(text) => text,
         other => other.to_string(),
     };
+    let node = reply.remove("node");
     let said = [
         reply.remove("ok"),
         reply.remove("fail"),
@@ -565,7 +577,7 @@ fn read(line: &str) -> Option<(u64, Reply)> {
         [None, None, None] => Reply::Corrupt(words(reply.remove("corrupt")?)),
         _ => return None,
     };
-    Some((id, reply))
+    Some((id, reply, node))
 }
 
 /// Creates the reason of an outcome from the program's error message `why`. The start of the message becomes the error class, so
@@ -606,20 +618,20 @@ mod tests {
     fn a_reply_needs_an_id_and_exactly_one_outcome() {
         assert!(matches!(
             read(r#"{"id":1,"ok":null}"#),
-            Some((1, Reply::Ok(Value::Null)))
+            Some((1, Reply::Ok(Value::Null), None))
         ));
         assert!(
-            matches!(read(r#"{"id":2,"fail":"no","more":1}"#), Some((2, Reply::Fail(w))) if w == "no")
+            matches!(read(r#"{"id":2,"fail":"no","more":1}"#), Some((2, Reply::Fail(w), None)) if w == "no")
         );
         assert!(
-            matches!(read(r#"{"id":2,"info":{"a":1}}"#), Some((2, Reply::Info(w))) if w == r#"{"a":1}"#)
+            matches!(read(r#"{"id":2,"info":{"a":1}}"#), Some((2, Reply::Info(w), None)) if w == r#"{"a":1}"#)
         );
         assert!(
-            matches!(read(r#"{"id":3,"corrupt":"4x2"}"#), Some((3, Reply::Corrupt(w))) if w == "4x2")
+            matches!(read(r#"{"id":3,"corrupt":"4x2"}"#), Some((3, Reply::Corrupt(w), None)) if w == "4x2")
         );
         assert!(matches!(
             read(r#"{"id":3,"ok":1,"corrupt":false}"#),
-            Some((3, Reply::Ok(_)))
+            Some((3, Reply::Ok(_), None))
         ));
         for stray in [
             "",

@@ -24,6 +24,8 @@ use crate::{
 const PAUSE: Duration = Duration::from_millis(100);
 /// The time limit for a node to answer a read while schism waits for the node to become healthy.
 const ANSWER: Duration = Duration::from_secs(2);
+/// The most programs that ask nodes for their health at the same time.
+const PROGRAMS: usize = 4;
 
 /// The optional features that an adapter supports. They are known once the database is healthy.
 #[derive(Debug, Clone, Default)]
@@ -187,6 +189,11 @@ pub(crate) fn serving(
     // With pinned tokens, all spaces have one name. The key that is read here must not be one of the workload.
     let space = format!("{}h", target.space());
     let target = target.in_space(&space);
+    let turns = tokio::sync::Semaphore::new(if file.has_programs() {
+        PROGRAMS
+    } else {
+        addresses.len()
+    });
     let until_it_serves = async |(name, at): (&String, &Address)| {
         let node = Node::new(name, &at.host);
         loop {
@@ -197,7 +204,9 @@ pub(crate) fn serving(
                     false => answers(&target, &node, at).await,
                 }
             };
+            let turn = turns.acquire().await;
             let asked = tokio::time::timeout(ANSWER + crate::stdio::READY, asked).await;
+            drop(turn);
             let reason = match asked.unwrap_or_else(|_| Err("no answer".to_owned())) {
                 Ok(cas) => {
                     offers.0.store(cas, Ordering::Relaxed);

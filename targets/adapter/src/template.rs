@@ -46,10 +46,8 @@ impl Template {
             let (before, after) = rest.split_at(at);
             plain.push_str(before);
             let name = after[1..].split_once('}').map(|(name, _)| name);
-            let is_name =
-                |n: &&str| !n.is_empty() && n.bytes().all(|b| b.is_ascii_lowercase() || b == b'_');
             match name
-                .filter(is_name)
+                .filter(|it| Self::is_name(it))
                 .filter(|_| !(shell && before.ends_with('$')))
             {
                 Some(name) if known.contains(&name) => {
@@ -77,6 +75,16 @@ impl Template {
             pieces.push(Piece::Text(plain));
         }
         (Self(pieces), unknown)
+    }
+
+    /// Returns whether a placeholder can have this name.
+    pub(crate) fn is_name(name: &str) -> bool {
+        !name.is_empty() && name.bytes().all(|b| b.is_ascii_lowercase() || b == b'_')
+    }
+
+    /// Returns whether the text has a placeholder.
+    pub(crate) fn has_places(&self) -> bool {
+        self.0.iter().any(|it| matches!(it, Piece::Place(_)))
     }
 
     /// Fills in the values without escaping them.

@@ -113,6 +113,15 @@ impl Access {
         }
     }
 
+    /// Tells the run that the open call goes to this server.
+    pub(crate) fn note_receiver(&self, (host, port): &Place) {
+        let is_there =
+            |it: &&Server| it.port == *port && [&it.node.address, &it.node.name].contains(&host);
+        if let Some(server) = self.servers.iter().find(is_there) {
+            kit::sent_to(&server.node.name);
+        }
+    }
+
     /// Returns all servers to which clients write.
     pub(crate) async fn all(&self, node: &Node) -> Result<BTreeSet<Place>, String> {
         if self.guide == Guide::Nobody {

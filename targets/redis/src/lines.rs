@@ -75,6 +75,7 @@ impl Lines {
         loop {
             tries += 1;
             let place = self.place(key).await.map_err(Failure::Unsent)?;
+            self.access.note_receiver(&place);
             let mut connection = self.to(&place).await.map_err(Failure::Unsent)?;
             let failure = match send(&mut connection, question).await {
                 Ok(answer) => return Ok(answer),

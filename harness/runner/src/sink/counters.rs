@@ -145,7 +145,7 @@ struct Counter {
     shared: Counters,
     live: Snapshot,
     latencies: Latencies,
-    open: BTreeMap<Process, (&'static str, Nanos)>,
+    open: BTreeMap<Process, (&'static str, Nanos, Option<NodeId>)>,
 }
 
 impl Counter {
@@ -197,16 +197,16 @@ impl<O: Codec> Sink<O> for Counter {
         let outcome = match &event.moment {
             Moment::Invoke(call) => {
                 let f = O::encode_call(call).f;
-                self.open.insert(event.process, (f, event.time));
+                self.open.insert(event.process, (f, event.time, event.node));
                 return;
             }
             Moment::Complete(outcome) => outcome,
         };
-        let Some((f, start)) = self.open.remove(&event.process) else {
+        let Some((f, start, node)) = self.open.remove(&event.process) else {
             return;
         };
         self.live.outcomes.add(outcome);
-        let by = self.live.by.entry((f, event.node)).or_default();
+        let by = self.live.by.entry((f, node)).or_default();
         by.add(outcome);
         self.second(event.time).outcomes.add(outcome);
         match outcome {

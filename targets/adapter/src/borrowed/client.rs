@@ -138,7 +138,7 @@ struct Wrapped<W: Workload, T: Target<W::Op>> {
 }
 
 impl<W: Workload, T: Target<W::Op>> Wrapped<W, T> {
-    /// Returns an error that says where it comes from, because the history names only `home`.
+    /// Returns an error that says where it comes from, because errors are counted for `home`.
     fn reason(&self, class: &str, text: &str) -> Reason {
         match self.at == self.home {
             true => Reason::with_detail(class, text),
@@ -156,6 +156,7 @@ impl<W: Workload, T: Target<W::Op>> Client<W::Op> for Wrapped<W, T> {
     ) -> Outcome<<W::Op as Operation>::Return> {
         let mut asked = Vec::new();
         loop {
+            kit::sent_to(&self.at.name);
             let (error, own) = match self.inner.invoke(call).await {
                 Outcome::Ok(answer) => {
                     self.has_state = !STATELESS.contains(&W::NAME);

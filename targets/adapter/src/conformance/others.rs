@@ -13,6 +13,7 @@ use super::{
     proxy::{End, Mode},
     scenes::{SCENES, Scene},
 };
+use crate::Means;
 
 /// The names of all checks, in their order.
 pub(super) const NAMES: [&str; 6] = [
@@ -30,6 +31,19 @@ const IDS: usize = 100;
 /// The maximum number of retries of the read that follows a change. The read may fail for a moment, while the node is still
 /// cleaning up after a lost connection.
 const TRIES: usize = 50;
+/// The losses for a transaction of several requests, each with the requests that it hits. The abort always arrives, or locks would stay.
+const IN_TRANSACTIONS: [(Mode, &[&str]); 5] = [
+    (lost_answer(End::Reset), &["write", "append"]),
+    (lost_answer(End::Reset), COMMIT),
+    (lost_answer(End::Close), COMMIT),
+    (lost_answer(End::Silence), COMMIT),
+    (Mode::LoseRequests { end: End::Reset }, COMMIT),
+];
+const COMMIT: &[&str] = &["commit"];
+
+const fn lost_answer(end: End) -> Mode {
+    Mode::LoseAnswers { after: 0, end }
+}
 
 /// Runs all checks.
 pub(super) async fn all(bench: &Bench, tell: &mut dyn FnMut(&Checked)) -> Vec<Checked> {
@@ -162,9 +176,15 @@ async fn lies(scene: &Scene, bench: &Bench, earlier: &Worker) -> Seen {
         Mode::LoseAnswers { after: 0, end },
         Mode::LoseRequests { end },
     ]);
+    let is_transaction = matches!(&bench.file.means, Means::Http { ops, .. }
+        if ops.of(scene.workload).is_some_and(|own| !own.contains_key((scene.change)(0).0)));
+    let losses = match is_transaction {
+        true => IN_TRANSACTIONS.to_vec(),
+        false => Vec::from_iter(modes.into_iter().map(|mode| (mode, &[][..]))),
+    };
     let mut drilled = 0;
-    for mode in modes {
-        match drill(scene, bench, mode).await {
+    for (mode, at) in losses {
+        match drill(scene, bench, mode, at).await {
             Ok(true) => drilled += 1,
             Ok(false) => {}
             Err(seen) => return seen,
@@ -177,8 +197,13 @@ async fn lies(scene: &Scene, bench: &Bench, earlier: &Worker) -> Seen {
 }
 
 /// Makes a change while the proxy between the adapter and the node drops data. Returns whether the proxy dropped anything, or
-/// `Err` if the adapter lied.
-async fn drill(scene: &Scene, bench: &Bench, mode: Mode) -> Result<bool, Seen> {
+/// `Err` if the adapter lied. If `at` names requests of a transaction, only they are hit.
+async fn drill(
+    scene: &Scene,
+    bench: &Bench,
+    mode: Mode,
+    at: &'static [&str],
+) -> Result<bool, Seen> {
     let (Ok(mut worker), Ok(mut reader)) = (bench.worker().await, bench.worker().await) else {
         return Ok(false);
     };
@@ -188,7 +213,18 @@ async fn drill(scene: &Scene, bench: &Bench, mode: Mode) -> Result<bool, Seen> {
     let before = look(scene, &mut reader).await.map_err(unseen)?;
     let n = bench.key();
     let lost = worker.proxy.lost();
-    worker.proxy.set(mode);
+    let switch = worker.proxy.switch();
+    if at.is_empty() {
+        switch(mode);
+    } else if let Ok(client) = worker.client().await {
+        client.announce_to(move |request| {
+            switch(if at.contains(&request) {
+                mode
+            } else {
+                Mode::Pass
+            })
+        });
+    }
     let change = (scene.change)(n);
     let asked = in_words(&change);
     let told = worker.say(change).await;
@@ -217,6 +253,10 @@ async fn drill(scene: &Scene, bench: &Bench, mode: Mode) -> Result<bool, Seen> {
         (_, 2..) => Err(bad(
             saw("it happened more than once"),
             "do not retry a call that may have taken effect, and make sure that the driver does not retry it either",
+        )),
+        (Outcome::Fail(_), 1) if !at.is_empty() && at != COMMIT => Err(bad(
+            saw("it happened without a commit"),
+            "each request must name its transaction, with a value that `begin` keeps",
         )),
         (Outcome::Fail(_), 1) => Err(bad(
             saw("it happened"),

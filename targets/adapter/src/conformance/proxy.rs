@@ -88,6 +88,12 @@ impl Proxy {
         let _ = self.mode.send_replace(mode);
     }
 
+    /// Returns a function that changes the mode.
+    pub(super) fn switch(&self) -> impl Fn(Mode) + use<> {
+        let mode = self.mode.clone();
+        move |new| _ = mode.send_replace(new)
+    }
+
     /// Returns whether the adapter has ever connected to the relay.
     pub(super) fn is_used(&self) -> bool {
         self.is_used.load(Ordering::SeqCst)
