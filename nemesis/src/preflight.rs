@@ -8,6 +8,7 @@ use control::{Cluster, Command, Net, Node, RemoteExt, System};
 use crate::{
     Aim, Faults, Kind, Shape,
     at::Place,
+    faults::hosts,
     inject::at_once,
     net::{self, NoFilter, Shaper},
     scope::{BETWEEN, Scopes},
@@ -150,6 +151,16 @@ const SUPERVISED: &[Kind] = &[
     Kind::WrongClock,
 ];
 
+/// The faults that cannot tell the nodes of one host apart.
+const OF_HOSTS: &[Kind] = &[
+    Kind::Power,
+    Kind::Cpu,
+    Kind::Memory,
+    Kind::Fill,
+    Kind::Wan,
+    Kind::Upgrade,
+];
+
 fn words(kinds: &[Kind]) -> String {
     let words: Vec<&str> = kinds.iter().map(|kind| kind.word()).collect();
     words.join(", ")
@@ -198,7 +209,8 @@ impl Case<'_> {
                 format!("schism did not start {}", system.name()),
                 format!("use {}", words(SUPERVISED)),
             ),
-            false => check(&mut case),
+            false if OF_HOSTS.contains(&kind) && case.refuses_shared_hosts() => {}
+false => check(&mut case),
         }
         case.refused
     }
@@ -207,6 +219,23 @@ impl Case<'_> {
     fn strikes_machine(&self) -> bool {
         let container = |node: &Node| self.cluster.remote(&node.name).container().is_some();
         !IN_CONTAINERS.contains(&self.kind) && self.cluster.nodes().iter().any(container)
+    }
+
+    /// Refuses the fault if two nodes share a host, and returns whether they do.
+    pub(crate) fn refuses_shared_hosts(&mut self) -> bool {
+        let cluster = self.cluster;
+        let pair = cluster
+            .nodes()
+            .iter()
+            .find_map(|it| Some((hosts::elder(cluster, it)?, it)));
+        let pair = pair.filter(|_| self.system.net().is_none());
+        if let Some((one, other)) = pair {
+            self.refuse(
+                format!("it acts on a whole host, and {one} shares one with {other}"),
+                "give each node a host of its own, or use a lab",
+            );
+        }
+        pair.is_some()
     }
 
     /// Refuses this fault, with the reason and advice.
@@ -223,9 +252,16 @@ impl Case<'_> {
         let mut lacking = self.cluster.nodes().to_vec();
         lacking.retain(|node| !self.capabilities.helper.contains_key(&node.name));
         let (program, uploads) = (Program::at(self.exe), &self.capabilities.uploads);
-        let placed = at_once(&lacking, |node| {
-            upload::place(self.cluster, node, &program, uploads)
-        });
+        // The later nodes of a host find the program in its cache.
+        let is_first = |node: &Node| hosts::elder(self.cluster, node).is_none();
+        lacking.sort_by_key(|it| !is_first(it));
+        let (first, later) = lacking.split_at(lacking.partition_point(is_first));
+        let place = |nodes: &[Node]| {
+            at_once(nodes, |node| {
+                upload::place(self.cluster, node, &program, uploads)
+            })
+        };
+        let placed = [place(first), place(later)].concat();
         for (node, placed) in lacking.iter().zip(placed) {
             match placed {
                 Ok(path) => {

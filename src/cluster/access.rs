@@ -184,6 +184,14 @@ pub(crate) struct Logins {
 }
 
 impl Logins {
+    /// Returns the position of the first node with the same address as the one at this position.
+    pub(crate) fn first_beside(&self, at: usize) -> usize {
+        self.hosts
+            .iter()
+            .position(|it| it.0 == self.hosts[at].0)
+            .unwrap_or(at)
+    }
+
     /// Reads the settings, keys and secrets. No host is contacted.
     pub(crate) fn of(nodes: &[NodeSpec], ssh: &SshConfig) -> Result<Self, Failure> {
         for spec in nodes {

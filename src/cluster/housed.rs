@@ -73,6 +73,30 @@ pub(crate) struct Housed {
     pub(crate) members: Vec<Node>,
     /// That which runs the servers.
     pub(crate) housing: Arc<dyn Housing>,
+    /// The roles of its adapter, if that has any.
+    pub(crate) roles: Option<adapter::Contained>,
+    /// Whether another node can take the leader's place.
+    pub(crate) fails_over: bool,
+}
+
+impl Housed {
+    /// Describes a system on the nodes of a cluster, without checks of their health.
+    pub(crate) fn new(
+        system: &Arc<dyn System>,
+        cluster: &Cluster,
+        housing: Arc<dyn Housing>,
+        roles: Option<adapter::Contained>,
+    ) -> Self {
+        Self {
+            // Redis leaves that to its sentinels.
+            fails_over: system.name() != "redis" || !cluster.layout().is_empty(),
+            system: Arc::clone(system),
+            each: Vec::new(),
+            members: cluster.members().to_vec(),
+            housing,
+            roles,
+        }
+    }
 }
 
 impl System for Housed {
@@ -128,10 +152,16 @@ impl System for Housed {
         self.housing.net()
     }
     fn primaries(&self) -> Option<&dyn Primaries> {
-        self.system.primaries()
+        match &self.roles {
+            Some(roles) => roles.leaders(),
+            None => self.system.primaries().filter(|_| self.fails_over),
+        }
     }
     fn replicas(&self) -> Option<&dyn Replicas> {
-        self.system.replicas()
+        match &self.roles {
+            Some(roles) => roles.replicas(),
+            None => self.system.replicas(),
+        }
     }
     fn excuses(&self) -> Vec<Excuse> {
         [self.system.excuses(), self.housing.excuses()].concat()

@@ -229,9 +229,9 @@ fn check(
         Failure::infrastructure(format!("cannot create a temporary directory: {e}"))
     })?;
     let asked = args.workload.as_deref().map(workload).transpose()?;
-    let first = lab.map(|(cluster, ..)| Address {
+    let first = lab.map(|(cluster, system, _)| Address {
         host: cluster.nodes()[0].address.clone(),
-        port: file.port,
+        port: system.client_port(&cluster.nodes()[0]),
     });
     if let Some((cluster, system, _)) = lab {
         system.await_healthy(cluster, conformance::HEALTHY)?;

@@ -8,7 +8,7 @@ use subject::exit::{Exit, Failure};
 use crate::{
     args::{DoctorArgs, Loudness, Progress, RunArgs},
     cluster::{access::Reached, needs, ownership},
-    config::Config,
+    config::{Config, NodeSource},
     containers,
     execute::provision,
     output::{terminal::Terminal, ui::Ui},
@@ -48,6 +48,7 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
     if !entry.needs_cluster() {
         provision::only_here(&config, entry.name)?;
     }
+    provision::roles::admit(&config)?;
     if config.cluster.supervised.is_some() {
         page.supervised(entry, &config)?;
         return Ok(page.worst);
@@ -122,6 +123,12 @@ impl Page<'_> {
     /// possible in that lab. Installs nothing.
     fn lab(&mut self, entry: &RegisteredTarget, config: &Config) -> Result<(), Failure> {
         let possible = self.has_all_for_lab(needs::partitions(config));
+        if config.source == NodeSource::Composed && possible {
+            let ui = Ui::new(self.terminal, Progress::None, Loudness::Usual, false);
+            let found = provision::provision(entry, config, &ui)?;
+            self.good("a lab", "possible on this machine");
+            return self.faults_of(config, &found.cluster, &**found.service.system());
+        }
         self.server(entry, config, "this machine", needs::is_here)?;
         if !possible {
             return Ok(());
@@ -136,7 +143,7 @@ impl Page<'_> {
     }
 
     fn hosts(&mut self, entry: &RegisteredTarget, config: &Config) -> Result<(), Failure> {
-        let Reached { cluster, failures } = provision::hosts(config).reach()?;
+        let Reached { cluster, failures } = provision::hosts(config)?.reach()?;
         for e in &failures {
             self.bad(&format!("{}: no access", e.node()), &e.to_string());
         }
@@ -214,32 +221,41 @@ impl Page<'_> {
     ) -> Result<(), Failure> {
         // The program that a system needs may depend on the number of nodes, but not on their addresses, so any address will do.
         let names = broken_run::names(config).into_iter();
-        let nodes: Vec<Node> = names.map(|name| Node::new(name, "127.0.0.1")).collect();
+        let nodes: Vec<Node> = names
+            .zip(registry::placeholders(usize::from(u8::MAX)))
+            .map(|(name, it)| Node::new(name, it.address))
+            .collect();
         let own = entry.kind == TargetKind::Adapter;
-        let program = match own {
-            true => provision::program(config, &nodes)?,
+        let programs = match own {
+            true => provision::programs(config, &nodes, machine)?,
             false => provision::system(entry, config, &nodes)?
                 .server()
-                .map(str::to_owned),
+                .map(str::to_owned)
+                .into_iter()
+                .collect(),
         };
-        match program {
-            None => self.terminal.print(&format!(
+        if programs.is_empty() {
+            self.terminal.print(&format!(
                 "  {machine}: did not check for {}; a run fetches it if it is missing\n",
                 entry.name
-            )),
-            Some(program) if has(&program) => self.good(machine, &program),
-            Some(program) if own => self.bad(
-                &format!("{machine}: no {program}"),
-                "install it there, or give its full path in the adapter's file",
-            ),
-            Some(program) if has("apt-get") => self.good(
-                machine,
-                &format!("no {program} yet; a run installs it with apt-get"),
-            ),
-            Some(program) => self.bad(
-                &format!("{machine}: no {program}, and no apt-get to install it"),
-                &format!("put the program {program} on the PATH"),
-            ),
+            ));
+        }
+        for program in programs {
+            match has(&program) {
+                true => self.good(machine, &program),
+                false if own => self.bad(
+                    &format!("{machine}: no {program}"),
+                    "install it there, or give its full path in the adapter's file",
+                ),
+                false if has("apt-get") => self.good(
+                    machine,
+                    &format!("no {program} yet; a run installs it with apt-get"),
+                ),
+                false => self.bad(
+                    &format!("{machine}: no {program}, and no apt-get to install it"),
+                    &format!("put the program {program} on the PATH"),
+                ),
+            }
         }
         Ok(())
     }
@@ -259,7 +275,7 @@ impl Page<'_> {
             let fix = lines.next_back().unwrap_or_default();
             self.bad(&Vec::from_iter(lines).join("; "), fix);
         }
-        let cluster = provision::described(cluster.clone(), config)?;
+        let cluster = provision::described(provision::grouped(cluster.clone(), &*system), config)?;
         self.faults_of(config, &cluster, &*system)
     }
 

@@ -346,21 +346,14 @@ impl Layers {
             Failure::usage(format!("{}: target.at: {why}", layers.origin("target.at")))
         })?;
         config.unset = unset;
+        config.origins = layers.origins;
         config.source = NodeSource::of(&config);
         Ok(config)
     }
 
     /// Returns the source of the value at this path.
     pub(crate) fn origin(&self, path: &str) -> Origin {
-        // If a value was set as part of a larger value, both have the same source.
-        let mut said = Some(path);
-        while let Some(path) = said {
-            if let Some(origin) = self.origins.get(path) {
-                return origin.clone();
-            }
-            said = path.rsplit_once('.').map(|(around, _)| around);
-        }
-        Origin::Defaults
+        origin_in(&self.origins, path)
     }
 
     /// Returns true if this value, or a value within it, was set explicitly.
@@ -418,6 +411,19 @@ impl Layers {
             }
         }
     }
+}
+
+/// Returns the source of the value at this path.
+pub(super) fn origin_in(origins: &BTreeMap<String, Origin>, path: &str) -> Origin {
+    // If a value was set as part of a larger value, both have the same source.
+    let mut said = Some(path);
+    while let Some(path) = said {
+        if let Some(origin) = origins.get(path) {
+            return origin.clone();
+        }
+        said = path.rsplit_once('.').map(|(around, _)| around);
+    }
+    Origin::Defaults
 }
 
 /// The beginning of the path of a server's setting.
@@ -514,7 +520,14 @@ pub(super) fn merge(
                         let is_pair = COMPOSED.contains(&key) && COMPOSED.iter().all(is_set);
                         let others = WAYS.iter().filter(|other| **other != key && !is_pair);
                         for other in others.filter(|other| !said.contains(**other)) {
-                            tree.remove(*other);
+                            let had = tree.remove(*other).is_some_and(|it| {
+                                !it.is_null() && it != Value::Sequence(Vec::new())
+                            });
+                            // A lab has a node for each of those that were placed.
+                            if had && key == "lab" && *other != "compose" && !said.contains("roles")
+                            {
+                                tree.remove("roles");
+                            }
                         }
                         if !WITH_ENGINE.contains(&key) && !said.contains("engine_host") {
                             tree.remove("engine_host");

@@ -8,7 +8,8 @@ use serde::{
 };
 
 /// A list in the configuration. A null value is read as an empty list, and a string is split at commas and whitespace.
-struct Listed<T>(Vec<T>);
+#[derive(Debug, Clone)]
+pub(crate) struct Listed<T>(pub(super) Vec<T>);
 
 impl<'de, T: DeserializeOwned> Deserialize<'de> for Listed<T> {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {

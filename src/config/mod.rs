@@ -15,12 +15,14 @@ mod fault_options;
 mod keyed;
 mod layers;
 mod listed;
+mod located;
 mod names;
 pub(crate) mod nodes;
 mod old_options;
 mod oracles;
 mod overlays;
 mod paths;
+pub(crate) mod roles;
 mod schedule;
 mod secrets;
 pub(crate) mod size;
@@ -78,6 +80,9 @@ pub(crate) struct Config {
     /// A variable that a value refers to, but that is not set. The configuration can then be shown, but not run.
     #[serde(skip)]
     pub(crate) unset: Option<String>,
+    /// The source of each value that is not a default.
+    #[serde(skip)]
+    pub(crate) origins: BTreeMap<String, Origin>,
     /// The workload.
     pub(crate) workload: WorkloadName,
     /// The settings of each workload.
@@ -254,6 +259,8 @@ pub(crate) struct ClusterConfig {
     /// Further services of it that faults strike.
     #[serde(deserialize_with = "listed::listed")]
     pub(crate) companions: Vec<String>,
+    /// The hosts or containers of roles, groups and nodes.
+    pub(crate) roles: BTreeMap<String, listed::Listed<String>>,
     /// The host of the container engine, if that is another machine.
     pub(crate) engine_host: Option<NodeSpec>,
     /// Kubernetes pods.

@@ -135,6 +135,18 @@ impl Found {
         }
     }
 
+    /// Returns the names by which a role can take a container of a Compose file.
+    pub(super) fn place(&self) -> Vec<String> {
+        let number = self
+            .label("com.docker.compose.container-number")
+            .unwrap_or("1");
+        vec![
+            self.node_name(),
+            self.service().to_owned(),
+            format!("{}-{number}", self.service()),
+        ]
+    }
+
     /// Returns the name of the container's image, without a tag or digest.
     pub(super) fn image(&self) -> &str {
         let image = self.config.image.split('@').next().unwrap_or_default();

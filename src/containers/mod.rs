@@ -12,8 +12,13 @@ mod programs;
 mod project;
 mod system;
 
-use std::{collections::BTreeSet, path::PathBuf, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    sync::Arc,
+};
 
+use adapter::{AdapterFile, Address};
 use control::{Command, Container, Node};
 use subject::exit::Failure;
 
@@ -28,7 +33,10 @@ use self::{
 };
 use crate::{
     cluster::housed::Housing,
-    config::{ClusterConfig, Config},
+    config::{
+        ClusterConfig, Config,
+        roles::{self, Place},
+    },
     output::ui::Ui,
 };
 
@@ -44,6 +52,8 @@ pub(crate) struct Nodes {
     pub(crate) started: Option<Started>,
     /// The pods of the containers, if a Kubernetes cluster runs them.
     pub(crate) pods: Option<Arc<Pods>>,
+    /// Where this machine reaches the ports of an adapter's roles, by node and port.
+    pub(crate) doors: BTreeMap<(String, u16), Address>,
 }
 
 impl Nodes {
@@ -54,6 +64,13 @@ impl Nodes {
             None => Arc::new(Engines(self.containers.clone())),
         }
     }
+}
+
+/// Returns an engine without containers, whose commands are only looked at.
+pub(crate) fn stand_in(nodes: &[Node]) -> Arc<dyn Housing> {
+    let container =
+        |it: &Node| Container::new(it.clone(), control::Engine::new(["false"]), &it.name, 0, 0);
+    Arc::new(Engines(nodes.iter().map(container).collect()))
 }
 
 /// Returns the name of the container engine that a configuration uses.
@@ -115,24 +132,70 @@ pub(crate) fn check_files(cluster: &ClusterConfig) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Finds the containers that a configuration names. `usual` is the port at which the system usually serves clients.
-pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes, Failure> {
+/// Returns the containers that a configuration names, unless only an engine on another host can tell.
+pub(crate) fn places(cluster: &ClusterConfig) -> Result<Option<Vec<Place>>, Failure> {
+    Ok(match &cluster.compose[..] {
+        [] => Some(
+            cluster
+                .docker
+                .iter()
+                .chain(&cluster.podman)
+                .map(|it| vec![it.clone()])
+                .collect(),
+        ),
+        _ if cluster.engine_host.is_some() => None,
+        named => Some(lab::places(&ComposeFiles::find(&Machine::Here, named)?)?),
+    })
+}
+
+/// Finds the containers that a configuration names. `usual` is the port at which the system usually serves clients, and `file` is its
+/// adapter if that has roles.
+pub(crate) fn find(
+    config: &Config,
+    usual: u16,
+    file: Option<&AdapterFile>,
+    ui: &Ui,
+) -> Result<Nodes, Failure> {
+    let cluster = &config.cluster;
     let machine = Machine::of(cluster)?;
-    let (engine, choice, started) = match &cluster.compose[..] {
-        named @ [_, ..] => {
-            let engine = engine::find(&machine, "docker")?;
-            let files = ComposeFiles::find(&machine, named)?;
-            let (choice, started) = project::members(&machine, &engine, &files, usual, ui)?;
-            (engine, choice, started)
-        }
+    let engine = engine::find(&machine, engine_of(cluster))?;
+    let (mut choice, started) = match &cluster.compose[..] {
         [] => {
-            let engine = engine::find(&machine, engine_of(cluster))?;
             let wanted = [&cluster.docker[..], &cluster.podman].concat();
-            let found = engine::inspect(&machine, &engine, &wanted)?;
-            (engine, Choice::named(found), None)
+            (
+                Choice::named(engine::inspect(&machine, &engine, &wanted)?),
+                None,
+            )
+        }
+        named if roles::wanted(config).is_empty() => project::members(
+            &machine,
+            &engine,
+            &ComposeFiles::find(&machine, named)?,
+            usual,
+            ui,
+        )?,
+        named => {
+            let (mut all, started) =
+                project::find(&machine, &engine, &ComposeFiles::find(&machine, named)?, ui)?;
+            all.sort_by_key(Found::node_name);
+            (Choice::named(all), started)
         }
     };
+    let all = match cluster.compose.is_empty() {
+        true => places(cluster)?.unwrap_or_default(),
+        false => choice.members.iter().map(Found::place).collect(),
+    };
+    let placed = roles::place(config, &all)?;
+    if !placed.is_empty() {
+        choice = Choice::named(
+            placed
+                .iter()
+                .map(|it| choice.members[it.1].clone())
+                .collect(),
+        );
+    }
     let mut nodes = Nodes {
+        doors: BTreeMap::new(),
         containers: Vec::new(),
         ports: Vec::new(),
         clients: Vec::new(),
@@ -143,10 +206,23 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
         Machine::Here => BTreeSet::new(),
         Machine::Host { clients, .. } => clients.iter().cloned().collect(),
     };
-    for found in &choice.members {
-        let name = found.node_name();
-        let Door { host, port, inside } = usable(&machine, &choice, found, usual)
-            .map_err(|why| Failure::usage(format!("the container {}: {why}", found.name())))?;
+    for (at, found) in choice.members.iter().enumerate() {
+        let name = placed
+            .get(at)
+            .map_or_else(|| found.node_name(), |it| it.0.clone());
+        let door = |port| {
+            usable(&machine, found, port)
+                .map_err(|why| Failure::usage(format!("the container {}: {why}", found.name())))
+        };
+        let own = file.map(|it| it.ports_of(&name));
+        for inside in own.into_iter().flat_map(<[u16; 2]>::from) {
+            let Door { host, port, .. } = door(Ok(inside))?;
+            nodes
+                .doors
+                .insert((name.clone(), inside), Address { host, port });
+        }
+        let Door { host, port, inside } =
+            door(own.map_or_else(|| choice.port(found, usual), |it| Ok(it.0)))?;
         ui.note(&format!(
             "{name} is the container {}, which listens on {host}:{port}",
             found.name()
@@ -176,7 +252,7 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
 }
 
 /// Returns the host and port at which clients reach a container. An error says why the container cannot be a node.
-fn usable(machine: &Machine, choice: &Choice, found: &Found, usual: u16) -> Result<Door, String> {
+fn usable(machine: &Machine, found: &Found, port: Result<u16, String>) -> Result<Door, String> {
     if found.state.status != "running" {
         return Err(format!(
             "it is not running ({}); start it first",
@@ -189,7 +265,7 @@ fn usable(machine: &Machine, choice: &Choice, found: &Found, usual: u16) -> Resu
                 .to_owned(),
         );
     }
-    let port = choice.port(found, usual)?;
+    let port = port?;
     match machine {
         Machine::Here => found.door(port),
         Machine::Host { remote, .. } => found.door_at(&remote.node().address, port),

@@ -86,7 +86,7 @@ pub(super) fn members(
 type Project = (Vec<Found>, Option<Started>);
 
 /// Finds the containers of a Compose file. Starts all of them if none is running.
-fn find(
+pub(super) fn find(
     machine: &Machine,
     engine: &Engine,
     files: &ComposeFiles,

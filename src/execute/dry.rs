@@ -5,25 +5,28 @@ use std::{path::Path, sync::Arc};
 use adapter::{AdapterTarget, Address};
 use control::{Cluster, Command, Error, Node, Output, Remote, System};
 use kit::Service;
-use nemesis::preflight;
+use nemesis::{Faults, Refusal, preflight, story::Story};
 use subject::exit::Failure;
 
 use super::{
-    provision::{self, admit},
+    provision::{self, admit, roles},
     refuse, releases,
 };
 use crate::{
     cluster::{
         access::{Logins, name_of},
-        housed::Housed,
+        housed::{Housed, Housing},
         namespaces::Space,
     },
-    config::{Config, LabChoice, NodeSource, Schedule},
+    config::{
+        Config, LabChoice, NodeSource, Schedule,
+        roles::{hosts, place},
+    },
     containers::{self, lab::Project},
     registry::{self, RegisteredTarget, TargetKind},
 };
 
-/// Returns the lines that describe the containers of a Compose file, if the run has one. A hunt may not have its workload yet.
+/// Returns the lines that describe the roles, and the containers of a Compose file. A hunt may not have its workload yet.
 pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>, Failure> {
     let entry = registry::find(&config.target.adapter)
         .ok_or_else(|| Failure::usage(registry::unknown(&config.target.adapter)))?;
@@ -33,10 +36,16 @@ pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>
         return local(entry, config, has_workload).map(|()| Vec::new());
     }
     let (usual, mut lines) = (provision::usual_port(entry, config)?, Vec::new());
-    let hosts = &config.cluster.nodes;
-    for some in [hosts, config.cluster.engine_host.as_slice()] {
-        Logins::of(some, &config.cluster.ssh)?;
-    }
+    let hosts = if config.cluster.nodes.is_empty() {
+        Vec::new()
+    } else {
+        hosts(config)?
+    };
+    let logins = Logins::of(&hosts, &config.cluster.ssh)?;
+    Logins::of(config.cluster.engine_host.as_slice(), &config.cluster.ssh)?;
+    let names = hosts.iter().enumerate().map(|(at, it)| name_of(at, it));
+    let mut places = Vec::from_iter(names.clone().zip(hosts.iter().map(|it| it.host.clone())));
+    let wanted = roles::wanted(config).nodes();
     containers::check_files(&config.cluster)?;
 
     let served = |service: &Service| {
@@ -57,6 +66,7 @@ pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>
             }
             lines.extend(project.cast().into_iter().chain(project.lost()));
             if !is_root {
+                lines.extend(roles::lines(&project.layout(), &[]));
                 lines.push(
                     "the images and the faults were not checked, because unpacking needs root"
                         .to_owned(),
@@ -70,28 +80,46 @@ pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>
                     doubtful.join(", ")
                 ));
             }
-            let housing = project.on(&unasked(lab::MAX_NODES))?;
-            let (cluster, system) = (housing.cluster(), Arc::clone(service.system()));
-            let housed = Housed {
-                system,
-                each: Vec::new(),
-                members: cluster.members().to_vec(),
-                housing: Arc::new(housing),
-            };
-            (cluster, service.on(Arc::new(housed)))
+            let others = (wanted.len() + 1..=lab::MAX_NODES.into()).map(|n: usize| format!("n{n}"));
+            let housing = project.on(&called(wanted.into_iter().chain(others)))?;
+            housed(
+                config,
+                housing.cluster(),
+                service,
+                Arc::new(housing),
+                &mut lines,
+            )?
+        }
+        (NodeSource::Containers, _) if !wanted.is_empty() => {
+            if let Some(all) = containers::places(&config.cluster)? {
+                places.extend(
+                    place(config, &all)?
+                        .into_iter()
+                        .map(|(node, at)| (node, all[at][0].clone())),
+                );
+            }
+            let cluster = called(wanted.into_iter()).with_layout(&roles::wanted(config));
+            let (service, engine) = (
+                clients(entry, config, cluster.members())?,
+                containers::stand_in(cluster.nodes()),
+            );
+            housed(config, cluster, service, engine, &mut lines)?
         }
         (NodeSource::Unnamed, _) => return Err(admit::no_nodes(config)),
         (NodeSource::Machines, lab) => {
-            let cluster = match lab {
-                Some(LabChoice::Nodes(count)) => unasked(*count),
-                Some(LabChoice::Name(name)) => unasked(lab::Lab::find(name)?.config().nodes),
-                None => called(hosts.iter().enumerate().map(|(at, it)| name_of(at, it))),
+            let of_lab = |count: u8| {
+                let names = roles::names(config, count.into())?;
+                Ok::<_, Failure>(if names.is_empty() {
+                    unasked(count)
+                } else {
+                    called(names.into_iter())
+                })
             };
-            let names = provision::roles::names(config, cluster.nodes().len())?;
-            let cluster = if names.is_empty() {
-                cluster
-            } else {
-                called(names.into_iter())
+            let cluster = match lab {
+                Some(LabChoice::Nodes(count)) => of_lab(*count)?,
+                Some(LabChoice::Name(name)) => of_lab(lab::Lab::find(name)?.config().nodes)?,
+                None if wanted.is_empty() => called(names),
+                None => numbered(names.zip((0..).map(|at| logins.first_beside(at) + 1))),
             };
             let service = match entry.service(&config.target.options, cluster.nodes().to_vec()) {
                 Some(service) => service?,
@@ -113,7 +141,31 @@ pub(crate) fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>
     };
     served(&service)?;
     refuse::misspelt(&service)?;
+    let cluster = provision::grouped(cluster, &**service.system());
+    lines.extend(roles::lines(cluster.layout(), &places));
     faults(config, cluster, &**service.system()).map(|()| lines)
+}
+
+/// Returns containers with their roles, and the service on them.
+fn housed(
+    config: &Config,
+    cluster: Cluster,
+    service: Service,
+    housing: Arc<dyn Housing>,
+    lines: &mut Vec<String>,
+) -> Result<(Cluster, Service), Failure> {
+    let (cluster, roles) = roles::in_containers(cluster, config, &|_, _| Some(nowhere()))?;
+    lines.extend(roles::unused(roles.as_ref()));
+    let housed = Housed::new(service.system(), &cluster, housing, roles);
+    Ok((cluster, service.on(Arc::new(housed))))
+}
+
+/// Returns port 0 of this machine, at which nothing can listen.
+fn nowhere() -> Address {
+    Address {
+        host: "127.0.0.1".to_owned(),
+        port: 0,
+    }
 }
 
 /// Checks a target that runs on this machine. It gets its temporary folder, but no node is started.
@@ -132,15 +184,9 @@ fn local(entry: &RegisteredTarget, config: &Config, has_workload: bool) -> Resul
     )
 }
 
-/// Returns the clients for servers that the target does not start. They get port 0 of this machine, at which nothing can listen.
+/// Returns the clients for servers that the target does not start.
 fn clients(entry: &RegisteredTarget, config: &Config, nodes: &[Node]) -> Result<Service, Failure> {
-    let nowhere = vec![
-        Address {
-            host: "127.0.0.1".to_owned(),
-            port: 0
-        };
-        nodes.len()
-    ];
+    let nowhere = vec![nowhere(); nodes.len()];
     if !entry.has_own_calls() {
         let mut target = config.target.clone();
         for (at, nowhere) in target.at.iter_mut().zip(&nowhere) {
@@ -159,22 +205,39 @@ fn clients(entry: &RegisteredTarget, config: &Config, nodes: &[Node]) -> Result<
 fn faults(config: &Config, cluster: Cluster, system: &dyn System) -> Result<(), Failure> {
     let cluster = &provision::described(provision::grouped(cluster, system), config)?;
     if let Schedule::Story(story) = &config.schedule
-        && let Some((_, why)) = story.mistake(cluster, system)
+        && let Some((at, why)) = story.mistake(cluster, system)
     {
-        return Err(Failure::usage(why));
+        return Err(config.mistake(&format!("schedule.story.{at}"), &[], &why));
     }
     refuse::leaderless(config, system)?;
+    let refused = |faults: &Faults| -> Vec<Refusal> {
+        // The real program would be read and packed for the nodes.
+        let all = preflight(faults, cluster, system, Path::new("/dev/null")).err();
+        all.into_iter()
+            .flatten()
+            .filter(|it| !it.why.contains(UNASKED))
+            .collect()
+    };
     let mut faults = config.faults.clone();
     faults.0.retain(|track| !track.optional);
-    // The real program would be read and packed for the nodes.
-    let mut refusals = preflight(&faults, cluster, system, Path::new("/dev/null"))
-        .err()
-        .unwrap_or_default();
-    refusals.retain(|it| !it.why.contains(UNASKED));
-    match refusals.is_empty() {
-        true => Ok(()),
-        false => Err(refuse::unsupported(system, &refusals)),
-    }
+    let Some(first) = faults
+        .0
+        .iter()
+        .find(|it| !refused(&Faults(vec![(*it).clone()])).is_empty())
+    else {
+        return Ok(());
+    };
+    let (kind, aims) = (first.fault.kind().word(), first.fault.fault().places());
+    let is_wrong = |aim: &&str| {
+        format!("{kind}@{aim}")
+            .parse()
+            .is_ok_and(|it| !refused(&it).is_empty())
+    };
+    let words = Vec::from_iter(aims.split(" or ").filter(is_wrong).chain([kind]));
+    let is_written = config.schedule.script().is_some()
+        || matches!(config.schedule, Schedule::Story(Story::Written(_)));
+    let why = refuse::unsupported(system, &refused(&faults)).message;
+    Err(config.mistake(if is_written { "schedule" } else { "faults" }, &words, &why))
 }
 
 /// Returns a cluster that does not exist. Links to loopback cannot be cut, so it has addresses for documentation (RFC 5737).
@@ -183,13 +246,15 @@ fn unasked(count: u8) -> Cluster {
 }
 
 fn called(names: impl Iterator<Item = String>) -> Cluster {
+    numbered(names.zip(1..))
+}
+
+/// Returns nodes with these names, on the hosts with these numbers.
+fn numbered(nodes: impl Iterator<Item = (String, usize)>) -> Cluster {
     let remote = |(name, n): (String, usize)| {
         Arc::new(Unasked(Node::new(name, format!("192.0.2.{n}")))) as Arc<dyn Remote>
     };
-    Cluster::new(
-        names.zip(1..).map(remote).collect(),
-        vec!["192.0.2.254".to_owned()],
-    )
+    Cluster::new(nodes.map(remote).collect(), vec!["192.0.2.254".to_owned()])
 }
 
 /// A node that does not exist yet. Each of its answers is an error with the reason [`UNASKED`].

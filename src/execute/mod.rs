@@ -250,7 +250,15 @@ fn deploy(
     service.system().install(&cluster)?;
     let is_distant = !config.cluster.nodes.is_empty() || config.cluster.engine_host.is_some();
     if is_distant && !config.faults.0.is_empty() {
-        cluster.on_all(cluster.nodes(), |_, remote| {
+        // sshd drops logins beyond ten at once, so the nodes of one host take turns.
+        let turns = std::collections::BTreeMap::from_iter(
+            cluster
+                .nodes()
+                .iter()
+                .map(|it| (&it.address, std::sync::Mutex::new(()))),
+        );
+        cluster.on_all(cluster.nodes(), |node, remote| {
+            let _turn = turns[&node.address].lock();
             remote.open_sessions(SESSIONS);
             Ok(())
         })?;

@@ -12,7 +12,7 @@ use runner::store::{RunDir, STATE, State};
 use subject::{record, record::Record};
 
 use crate::{
-    config::{Config, LabChoice},
+    config::{Config, LabChoice, roles},
     output::ui::Ui,
     recorded::logs,
 };
@@ -78,7 +78,9 @@ const INVOKE: &str = "\"type\":\"invoke\"";
 /// Returns the expected names of a run's nodes, as far as the configuration determines them.
 pub(crate) fn names(config: &Config) -> Vec<String> {
     let numbered = |n: u8| (1..=n).map(|i| format!("n{i}")).collect();
+    let wanted = roles::wanted(config);
     match (&config.cluster.lab, config.cluster.nodes.as_slice()) {
+        _ if !wanted.is_empty() => wanted.nodes(),
         _ if config.cluster.has_containers() => Vec::new(),
         (Some(LabChoice::Nodes(n)), _) => numbered(*n),
         (Some(LabChoice::Name(_)), _) => Vec::new(),

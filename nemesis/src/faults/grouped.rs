@@ -92,6 +92,9 @@ impl Planner<'_> {
     fn plan_in(&self, view: &View<'_>, spec: &FaultSpec, to: &[Node]) -> Planned {
         match spec {
             FaultSpec::Maintenance(it) => it.with_chores(view, self.seed, to),
+            FaultSpec::Partition(it) => {
+                Ok((it.plan_within(view, self.view, self.seed)?, Vec::new()))
+            }
             _ => Ok((spec.fault().plan(view, self.seed)?, Vec::new())),
         }
     }

@@ -12,6 +12,7 @@ mod disk;
 mod fill;
 mod freeze;
 pub(crate) mod grouped;
+pub(crate) mod hosts;
 mod kill;
 mod links;
 mod lose_unsynced;

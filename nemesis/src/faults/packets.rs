@@ -14,7 +14,7 @@ use rand_pcg::Pcg64;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    choice,
+    choice, hosts,
     shaping::{self, Effects},
 };
 use crate::{
@@ -302,7 +302,12 @@ impl Fault for Packets {
             .extend(far.map(|it| format!(", only on the links with {{{}}}", it.join(" "))));
         plan.nodes = names;
         plan.notes = notes;
-        shaping::shape(plan, Layer::Packets, view, seed, &effects)
+        match &view.capabilities.shaper {
+            Some(shaper) if hosts::are_shared(view, |it| shaper.addresses_of(it)) => {
+                hosts::shape(plan, view, seed, &effects)
+            }
+            _ => shaping::shape(plan, Layer::Packets, view, seed, &effects),
+        }
     }
 }
 

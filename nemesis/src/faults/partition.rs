@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     choice,
     cut_probes::{needs, probes},
+    hosts,
     shapes::{defaults, drawn, in_order},
 };
 use crate::{
@@ -152,6 +153,23 @@ impl Fault for Partition {
         choice::places(&self.at)
     }
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
+        self.plan_within(view, view, seed)
+    }
+
+    fn wants_leader(&self, nodes: usize, has_leader: bool, seed: u64) -> bool {
+        let mut rng = Pcg64::seed_from_u64(seed);
+        choice::draw(&self.at, defaults(nodes, has_leader), &mut rng) == Shape::Leader
+    }
+}
+
+impl Partition {
+    /// Plans a shape among the nodes of a `view`. Those of the `whole` cluster are hit too if they share their hosts.
+    pub(super) fn plan_within<'a>(
+        &self,
+        view: &View<'a>,
+        whole: &View<'a>,
+        seed: u64,
+    ) -> Result<Plan, Skip> {
         let net = view
             .net
             .ok_or_else(|| Skip("there is no way to cut links here".into()))?;
@@ -163,6 +181,11 @@ impl Fault for Partition {
         let shape = choice::draw(&self.at, defaults(size, view.has_leader), &mut rng);
         let mut notes = Vec::new();
         let drawn = drawn(&shape, view, &mut rng, &mut notes)?;
+        let is_shared = hosts::are_shared(whole, |it| net.addresses(it));
+        let (drawn, view) = match is_shared {
+            true => (hosts::cut(&drawn, whole, &mut notes)?, whole),
+            false => (drawn, view),
+        };
 
         let mut isolated: Vec<&Node> = drawn.order[..drawn.isolated].to_vec();
         if self.clients {
@@ -185,6 +208,11 @@ impl Fault for Partition {
         };
         let mut actions = Vec::new();
         for node in view.nodes {
+            // The first node of a host sets the rules for all of them.
+            let is_here = |it: &&Node| *it == node || is_shared && it.address == node.address;
+            if view.nodes.iter().find(is_here) != Some(node) {
+                continue;
+            }
             let at = place(node).expect("`drawn.order` lists every node");
             let mut from: Vec<Peer> = drawn
                 .links
@@ -193,7 +221,7 @@ impl Fault for Partition {
                 .map(|i| Peer::Node(drawn.order[i].clone()))
                 .collect();
             from.sort();
-            if isolated.iter().any(|n| n.name == node.name) {
+            for node in isolated.iter().copied().filter(is_here) {
                 from.push(Peer::Clients {
                     addresses: view.control_addresses.to_vec(),
                     port: (view.client_port)(node),
@@ -286,10 +314,5 @@ impl Fault for Partition {
             notes,
             ..Plan::new(Kind::Partition, what)
         })
-    }
-
-    fn wants_leader(&self, nodes: usize, has_leader: bool, seed: u64) -> bool {
-        let mut rng = Pcg64::seed_from_u64(seed);
-        choice::draw(&self.at, defaults(nodes, has_leader), &mut rng) == Shape::Leader
     }
 }

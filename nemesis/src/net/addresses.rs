@@ -14,6 +14,8 @@ use std::{
 
 use control::{Cluster, Command, Node};
 
+use crate::faults::hosts;
+
 /// Prints the addresses of a node. Not every node has `ip`.
 const OWN: &str = "grep -B 1 '/32 host LOCAL' /proc/net/fib_trie; cat /proc/net/if_inet6";
 
@@ -91,7 +93,7 @@ impl Addresses {
     }
 }
 
-/// Finds the addresses that belong to only one node each, and are not `taken`. Adds those that the user has named.
+/// Finds the addresses that belong to only one host each, and are not `taken`. Adds those that the user has named.
 fn further(cluster: &Cluster, taken: &BTreeSet<IpAddr>) -> BTreeMap<String, Vec<IpAddr>> {
     let ask = Command::script::<&str>(OWN, []).idempotent();
     // The engine knows the addresses of a container. If a node does not answer, the check of the servers' traffic shows what is missing.
@@ -100,10 +102,22 @@ fn further(cluster: &Cluster, taken: &BTreeSet<IpAddr>) -> BTreeMap<String, Vec<
         None => Ok(own(&remote.exec(&ask)?.text())),
     });
     let own = Vec::from_iter(own.into_iter().map(Result::unwrap_or_default));
-    let is_unique = |ip: &&IpAddr| own.iter().filter(|of| of.contains(ip)).count() == 1;
+    let host = |node: &Node| hosts::elder(cluster, node).unwrap_or(node).name.clone();
+    let is_unique = |ip: &&IpAddr| {
+        let having = cluster
+            .nodes()
+            .iter()
+            .zip(&own)
+            .filter(|it| it.1.contains(*ip));
+        BTreeSet::from_iter(having.map(|it| host(it.0))).len() == 1
+    };
     let of_node = |(node, own): (&Node, &BTreeSet<IpAddr>)| {
         let all = own.iter().filter(is_unique);
-        let all = BTreeSet::from_iter(all.chain(cluster.further_addresses(node)).copied());
+        let mates = cluster.nodes().iter().filter(|it| host(it) == host(node));
+        let all = BTreeSet::from_iter(
+            all.chain(mates.flat_map(|it| cluster.further_addresses(it)))
+                .copied(),
+        );
         (node.name.clone(), Vec::from_iter(&all - taken))
     };
     cluster.nodes().iter().zip(&own).map(of_node).collect()

@@ -7,6 +7,7 @@ use control::{Cluster, Command, Node};
 use serde::{Deserialize, Serialize};
 
 use super::{Addresses, PacketFilter};
+use crate::faults::hosts;
 
 /// A packet filter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -110,7 +111,7 @@ fn none(node: &Node, said: &str) -> NoFilter {
     }
 }
 
-/// Returns the nodes whose links cannot be cut. The filter drops packets by address, so each node needs an address of its
+/// Returns the nodes whose links cannot be cut. The filter drops packets by address, so each host needs an address of its
 /// own. A node's address must also differ from this machine's. Otherwise, cutting off that node would also cut schism's SSH
 /// connections to the other nodes.
 pub(in crate::net) fn unusable(cluster: &Cluster, addresses: &Addresses) -> Vec<NoFilter> {
@@ -142,7 +143,7 @@ pub(in crate::net) fn unusable(cluster: &Cluster, addresses: &Addresses) -> Vec<
                 .iter()
                 .any(|ip| own.contains(ip))
         });
-        if let Some(other) = shared {
+        if let Some(other) = shared.filter(|it| Some(*it) != hosts::elder(cluster, node)) {
             refused.push(refuse(
                 format!("it has the same address as {other}, so the two cannot be told apart"),
                 "give each node an address of its own",

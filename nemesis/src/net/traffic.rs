@@ -231,7 +231,11 @@ impl Scene<'_> {
             route.to = Goal::Outside(call.remote);
             return routes.push(route);
         };
-        let (station, port) = (&self.stations[there], call.remote.port());
+        // The nodes of one host all see its sockets.
+        let (host, port) = (&self.stations[there].addresses, call.remote.port());
+        let is_called = |it: &Station| !host.is_empty() && it.addresses == *host && it.serves(port);
+        let there = self.stations.iter().position(is_called).unwrap_or(there);
+        let station = &self.stations[there];
         if there != here {
             let unknown = [(here, source), (there, call.remote.ip())].into_iter();
             let mut unknown = unknown.filter(|(of, ip)| !self.stations[*of].addresses.contains(ip));

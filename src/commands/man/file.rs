@@ -62,6 +62,10 @@ const WITHOUT_DEFAULT: &[(&str, &str)] = &[
         "further services of it that faults strike, besides those that schism finds",
     ),
     (
+        "cluster.roles",
+        "map from a role, a group or a node to its places: hosts of cluster.nodes, containers, or services of the Compose file",
+    ),
+    (
         "cluster.engine_host",
         "host of the containers and of their Compose file, as [USER@]HOST[:PORT]; schism logs in over SSH",
     ),

@@ -8,7 +8,8 @@ use std::{
 use adapter::Address;
 use checkers::Cause;
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Processes, Remote, RemoteExt as _,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Layout, Node, Processes, Remote,
+    RemoteExt as _,
 };
 use image::{Container, Image, SHARED};
 use kit::{Deployment, Release, Software};
@@ -57,6 +58,7 @@ pub(crate) struct Composed {
     pub(super) all: Vec<Placed>,
     /// The nodes of all containers. A run knows only those of members and companions.
     lab: Cluster,
+    layout: Layout,
     /// How the containers differ from the file.
     pub(super) lost: Vec<String>,
     /// Whether they run only to be asked, so that the ports of members are still guesses.
@@ -64,6 +66,14 @@ pub(crate) struct Composed {
     seen: Mutex<Vec<Seen>>,
     /// Two containers must not fill one shared volume at once.
     creating: Mutex<()>,
+}
+
+/// Returns a cluster of the first nodes of a lab.
+fn first(lab: &Cluster, count: usize) -> Cluster {
+    let remotes = lab.nodes()[..count]
+        .iter()
+        .map(|it| Arc::clone(lab.remote(&it.name)));
+    Cluster::new(remotes.collect(), lab.control_addresses.clone())
 }
 
 impl Project {
@@ -100,10 +110,8 @@ impl Project {
             })
         };
         Ok(Composed {
-            lab: lab
-                .clone()
-                .with_members(self.sizes()[0].into())
-                .with_companions(|it| nodes.contains(it)),
+            lab: first(lab, nodes.len()),
+            layout: self.layout(),
             lost: self.lost().into_iter().chain(self.dropped).collect(),
             is_roll_call: false,
             all: self
@@ -158,17 +166,34 @@ impl Placed {
 impl Composed {
     /// Returns the members and the companions.
     pub(crate) fn cluster(&self) -> Cluster {
-        self.lab
-            .with_companions(|it| self.of(it).part.role == Role::Companion)
+        let count = self
+            .all
+            .partition_point(|it| it.part.role <= Role::Companion);
+        first(&self.lab, count).with_layout(&self.layout)
+    }
+
+    fn members(&self) -> impl Iterator<Item = &Placed> {
+        self.all.iter().filter(|it| it.part.role == Role::Member)
+    }
+
+    /// Returns where this machine reaches a port of the node with this name.
+    pub(crate) fn door(&self, node: &str, port: u16) -> Option<Address> {
+        let it = self.all.iter().find(|it| it.node.name == node)?;
+        let host = it
+            .part
+            .addresses
+            .first()
+            .map_or(it.node.address.clone(), ToString::to_string);
+        Some(Address { host, port })
     }
 
     /// Returns where clients reach each member.
     pub(crate) fn addresses(&self) -> Vec<Address> {
-        let at = |it: &Node| Address {
-            host: it.address.clone(),
-            port: self.of(it).part.port,
+        let at = |it: &Placed| Address {
+            host: it.node.address.clone(),
+            port: it.part.port,
         };
-        self.lab.members().iter().map(at).collect()
+        self.members().map(at).collect()
     }
 
     /// Gives the nodes their addresses, which faults must know, and leads the clients to them.
@@ -287,12 +312,7 @@ impl Housing for Composed {
     }
 
     fn images(&self) -> Option<String> {
-        let all = BTreeSet::from_iter(
-            self.lab
-                .members()
-                .iter()
-                .map(|it| format!("(image {})", self.of(it).image)),
-        );
+        let all = BTreeSet::from_iter(self.members().map(|it| format!("(image {})", it.image)));
         Some(Vec::from_iter(all).join(" "))
     }
 
@@ -301,11 +321,7 @@ impl Housing for Composed {
             !it.container.all_volumes(&it.image).is_empty()
                 || it.part.carried.mounts.iter().any(|it| it.is_writable)
         };
-        self.lab
-            .members()
-            .iter()
-            .all(|it| has_data(self.of(it)))
-            .then_some(self as _)
+        self.members().all(has_data).then_some(self as _)
     }
 
     fn log(&self, _: &Node) -> Option<(String, Option<Command>)> {

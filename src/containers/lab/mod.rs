@@ -1,6 +1,7 @@
 //! Runs the services of a Compose file on the nodes of a lab, each container on its own. Compose only reads the file: no engine needs
 //! to run.
 
+mod groups;
 mod housing;
 mod keys;
 mod login;
@@ -20,6 +21,7 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
+use control::Layout;
 use image::Image;
 use serde_json::Value;
 use subject::exit::Failure;
@@ -30,7 +32,10 @@ use self::{
 };
 use super::{compose_files::ComposeFiles, engine, machine::Machine, members};
 use crate::{
-    config::{Config, LabChoice, TargetConfig},
+    config::{
+        Config, LabChoice, TargetConfig,
+        roles::{Place, place, wanted},
+    },
     registry,
 };
 
@@ -203,6 +208,8 @@ struct Sought {
     members: Vec<String>,
     companions: Vec<String>,
     strikes_disks: bool,
+    /// The nodes that the target asks for. If there are any, they are the members and the companions, in that order.
+    layout: Layout,
 }
 
 impl Sought {
@@ -244,12 +251,62 @@ fn resolved(of: &ComposeFiles) -> Result<Value, Failure> {
     Ok(known[&of.all].clone())
 }
 
+/// Returns the containers of a file, and the keys outside them that a lab leaves out.
+fn services(file: &Value, files: &ComposeFiles) -> (Vec<Service>, Vec<String>) {
+    let folder = files.all[0]
+        .parent()
+        .and_then(Path::file_name)
+        .unwrap_or_default()
+        .to_string_lossy()
+        .to_lowercase();
+    let name = file["name"]
+        .as_str()
+        .map(str::to_owned)
+        .or_else(|| std::env::var("COMPOSE_PROJECT_NAME").ok());
+    let name = name.unwrap_or_else(|| {
+        folder.replace(
+            |c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c),
+            "",
+        )
+    });
+    // Version 2 of Compose prints the name, and only the services of active profiles.
+    let profiles = if file["name"].is_string() {
+        "*".to_owned()
+    } else {
+        std::env::var("COMPOSE_PROFILES").unwrap_or_default()
+    };
+    let mut services = Service::all(file, &name, &Vec::from_iter(profiles.split(',')));
+    let mut left_out = keys::left_out(file, keys::OF_FILE);
+    if services.is_empty() {
+        services = Service::all(file, &name, &["*"]);
+        left_out.push("profiles, of which none is active".to_owned());
+    }
+    (services, left_out)
+}
+
+/// Returns the names of each container of a file.
+pub(super) fn places(files: &ComposeFiles) -> Result<Vec<Place>, Failure> {
+    let names = |it: &Service| {
+        vec![
+            it.label(),
+            it.name.clone(),
+            format!("{}-{}", it.name, it.number),
+        ]
+    };
+    Ok(services(&resolved(files)?, files)
+        .0
+        .iter()
+        .map(names)
+        .collect())
+}
+
 impl Project {
     /// Reads the Compose file of a configuration. `usual` is the system's usual client port.
     pub(crate) fn read(config: &Config, usual: u16) -> Result<Self, Failure> {
         let cluster = &config.cluster;
         let files = ComposeFiles::find(&Machine::Here, &cluster.compose)?;
-        let sought = Sought {
+        let mut sought = Sought {
+            layout: wanted(config),
             system: registry::name_of(&config.target.adapter),
             port: usual,
             size: if let Some(LabChoice::Nodes(size)) = cluster.lab {
@@ -261,45 +318,35 @@ impl Project {
             companions: cluster.companions.clone(),
             strikes_disks: crate::execute::whereabouts::is_in_question(config),
         };
+        let places = places(&files)?;
+        let adapter = registry::find(&config.target.adapter)
+            .and_then(|it| it.adapter_file(&config.target.options))
+            .transpose()?;
+        for (node, at) in place(config, &places)? {
+            let mut label = places[at][0].clone();
+            if sought.layout.serves_clients(&node) {
+                label.extend(
+                    adapter
+                        .as_ref()
+                        .map(|it| format!(":{}", it.ports_of(&node).0)),
+                );
+                sought.members.push(label);
+            } else {
+                sought.companions.push(label);
+            }
+        }
         Self::of(&resolved(&files)?, &files, &sought)
             .map_err(|why| Failure::usage(format!("{files}: {why}")))
     }
 
     fn of(file: &Value, files: &ComposeFiles, sought: &Sought) -> Result<Self, String> {
-        let folder = files.all[0]
-            .parent()
-            .and_then(Path::file_name)
-            .unwrap_or_default()
-            .to_string_lossy()
-            .to_lowercase();
-        let name = file["name"]
-            .as_str()
-            .map(str::to_owned)
-            .or_else(|| std::env::var("COMPOSE_PROJECT_NAME").ok());
-        let name = name.unwrap_or_else(|| {
-            folder.replace(
-                |c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c),
-                "",
-            )
-        });
-        // Version 2 of Compose prints the name, and only the services of active profiles.
-        let profiles = if file["name"].is_string() {
-            "*".to_owned()
-        } else {
-            std::env::var("COMPOSE_PROFILES").unwrap_or_default()
-        };
-        let mut services = Service::all(file, &name, &Vec::from_iter(profiles.split(',')));
-        let mut left_out = keys::left_out(file, keys::OF_FILE);
-        if services.is_empty() {
-            services = Service::all(file, &name, &["*"]);
-            left_out.push("profiles, of which none is active".to_owned());
-        }
+        let (services, left_out) = services(file, files);
         if services.is_empty() {
             return Err("it has 0 containers".to_owned());
         }
         let mut parts = Vec::from_iter(services.iter().map(|it| Part::new(it, &services, file)));
         roles::assign(&mut parts, sought)?;
-        parts.sort_by_key(|it| it.role);
+        roles::sort(&mut parts, sought);
         network::allot(&mut parts, file);
         let usual = sought
             .members
@@ -386,7 +433,7 @@ impl Project {
             .any(|it| it.role == Role::Member && it.has_no_data(self.sought.port))
         {
             roles::assign(&mut self.parts, &self.sought).map_err(refused)?;
-            self.parts.sort_by_key(|it| it.role);
+            roles::sort(&mut self.parts, &self.sought);
         }
         for part in &mut self.parts {
             // An image that has the usual port, and the only published one as well, publishes that for monitoring.
@@ -438,12 +485,14 @@ impl Project {
     /// Returns a line for each role, with its containers and their nodes.
     pub(crate) fn cast(&self) -> Vec<String> {
         let line = |(role, word)| {
-            let each = (1..)
+            let each = self
+                .names()
+                .into_iter()
                 .zip(&self.parts)
                 .filter(|it| it.1.role == role)
-                .map(|(number, it)| match role {
-                    Role::Member => format!("n{number} is {}:{}", it.service.label(), it.port),
-                    Role::Companion => format!("n{number} is {}", it.service.label()),
+                .map(|(node, it)| match role {
+                    Role::Member => format!("{node} is {}:{}", it.service.label(), it.port),
+                    Role::Companion => format!("{node} is {}", it.service.label()),
                     _ => it.service.label(),
                 });
             Some(Vec::from_iter(each).join(", "))

@@ -177,6 +177,7 @@ pub(super) fn assign(all: &mut [Part], sought: &Sought) -> Result<(), String> {
             ),
             () if part.is_wanted => (Role::Companion, 0),
             () if is_set_up(part, all) => (Role::SetUp, 0),
+            () if !sought.layout.is_empty() => (Role::Other, 0),
             () if is_used || (is_akin || part.is_helper(sought)) && !members::is_proxy(one) => {
                 (Role::Companion, 0)
             }
@@ -187,6 +188,17 @@ pub(super) fn assign(all: &mut [Part], sought: &Sought) -> Result<(), String> {
         .zip(roles)
         .for_each(|(it, role)| (it.role, it.port) = role);
     Ok(())
+}
+
+/// Puts the containers into the order of their nodes.
+pub(super) fn sort(all: &mut [Part], sought: &Sought) {
+    all.sort_by_key(|part| {
+        let mut placed = sought.members.iter().chain(&sought.companions);
+        (
+            part.role,
+            placed.position(|it| !sought.layout.is_empty() && part.is_named(it)),
+        )
+    });
 }
 
 fn is_set_up(part: &Part, all: &[Part]) -> bool {

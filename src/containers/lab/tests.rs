@@ -82,6 +82,37 @@ fn both_versions_of_compose_say_the_same() {
 }
 
 #[test]
+fn companions_have_the_roles_of_their_names() {
+    let roles = |services: &[&str]| {
+        let service = |name: &&str| {
+            let flag = if name.starts_with("db") {
+                ""
+            } else {
+                "--sentinel"
+            };
+            format!("{name}: {{ image: redis, ports: [6379], command: redis-server {flag} }}")
+        };
+        let layout = read(&Vec::from_iter(services.iter().map(service)).join(", ")).layout();
+        Vec::from_iter(
+            layout
+                .groups()
+                .iter()
+                .map(|it| format!("{} {}", it.role, it.nodes.join("+"))),
+        )
+        .join(", ")
+    };
+    assert_eq!(roles(&["db1", "db2"]), "");
+    assert_eq!(
+        roles(&["db1", "db2", "eye-1", "eye-2"]),
+        "db n1+n2, eye n3+n4"
+    );
+    assert_eq!(
+        roles(&["db-main", "db-spare", "leader"]),
+        "member n1+n2, companion n3"
+    );
+}
+
+#[test]
 fn each_service_gets_its_role() {
     for (system, port, services, cast) in [
         (

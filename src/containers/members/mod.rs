@@ -255,14 +255,16 @@ pub(super) fn resembles(port: u16, usual: u16) -> bool {
 
 /// Returns whether the names of two services differ at most in a final number or letter, like `db1` and `db2`, or `db-a` and `db-b`.
 pub(super) fn namesakes(a: &Found, b: &Found) -> bool {
-    fn stem(service: &str) -> &str {
-        let stem = match service.rsplit_once(['-', '_', '.']) {
-            Some((stem, last)) if last.len() == 1 => stem,
-            _ => service,
-        };
-        stem.trim_end_matches(|c: char| !c.is_alphabetic())
-    }
     stem(a.service()) == stem(b.service())
+}
+
+/// Returns the name of a service without a final number or letter.
+pub(super) fn stem(service: &str) -> &str {
+    let stem = match service.rsplit_once(['-', '_', '.']) {
+        Some((stem, last)) if last.len() == 1 => stem,
+        _ => service,
+    };
+    stem.trim_end_matches(|c: char| !c.is_alphabetic())
 }
 
 fn same_image(a: &Found, b: &Found) -> bool {

@@ -169,6 +169,7 @@ pub(crate) fn find(
         ports,
         clients: Vec::new(),
         started: None,
+        doors: Default::default(),
         pods: Some(Arc::new(pods)),
     })
 }

@@ -2,7 +2,7 @@
 
 use subject::{exit::Failure, passwords};
 
-use super::{only_here, plain_addresses};
+use super::{only_here, plain_addresses, roles};
 use crate::{
     config::{Config, NodeSource},
     containers,
@@ -13,6 +13,7 @@ pub(crate) fn admit(entry: &RegisteredTarget, config: &Config) -> Result<(), Fai
     if let Some(name) = &config.unset {
         return Err(Failure::usage(passwords::unset(name)));
     }
+    roles::admit(config)?;
     if entry.has_own_calls() {
         plain_addresses(config)?;
     }

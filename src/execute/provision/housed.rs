@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use adapter::{AdapterTarget, Address, Attached};
+use adapter::{AdapterTarget, Address, Attached, Contained};
 use control::{Cluster, Node, Remote as _, System};
 use subject::exit::Failure;
 
 use super::{
     OURS, Provisioned, adapter_file, admit::one_each, become_root, fresh_keys, have_tools, nodes,
-    place, plain_addresses, usual_port,
+    place, plain_addresses, roles, usual_port,
 };
 use crate::{
     cluster::{
@@ -17,7 +17,7 @@ use crate::{
         namespaces::Space,
         supervisors::Supervisors,
     },
-    config::{Config, LabChoice, Schedule, SupervisedConfig},
+    config::{Config, LabChoice, SupervisedConfig},
     containers::{self, lab::Project},
     output::ui::Ui,
     registry::{RegisteredTarget, TargetKind},
@@ -34,14 +34,14 @@ pub(super) fn contained(
 
     let found = match &config.cluster.pods {
         Some(pods) => containers::pods::find(config, pods, usual, place()?, ui)?,
-        None => containers::find(&config.cluster, usual, ui)?,
+        None => containers::find(config, usual, roles::file(config).as_ref(), ui)?,
     };
     let nodes: Vec<Node> = found.containers.iter().map(|c| c.node().clone()).collect();
     let at = nodes.iter().zip(&found.ports).map(|(node, port)| Address {
         host: node.address.clone(),
         port: *port,
     });
-    let at: Vec<Address> = at.collect();
+    let mut at: Vec<Address> = at.collect();
     let access = Access::Containers {
         nodes: found.containers.clone(),
         clients: found.clients.clone(),
@@ -56,8 +56,21 @@ pub(super) fn contained(
             cluster
         }
     };
+    let door = |node: &str, port| found.doors.get(&(node.to_owned(), port)).cloned();
+    let (cluster, roles) = roles::in_containers(cluster, config, &door)?;
+    roles::unused(roles.as_ref())
+        .iter()
+        .for_each(|it| ui.warn(it));
+    at.truncate(cluster.members().len());
     let own = found.pods.as_ref().map(|pods| pods.addresses());
-    let mut provisioned = housed(entry, config, (cluster, access), at, found.housing(), own)?;
+    let mut provisioned = housed(
+        entry,
+        config,
+        (cluster, access, roles),
+        at,
+        found.housing(),
+        own,
+    )?;
     provisioned.held._containers = found.started;
     Ok(provisioned)
 }
@@ -86,16 +99,21 @@ pub(super) fn composed(
     }
     project.cast().iter().for_each(|line| ui.note(line));
     let housing = project.on(&all)?;
-    // A story counts majorities, and asks each of its nodes for data.
-    let cluster = housing
-        .cluster()
-        .with_companions(|_| !matches!(config.schedule, Schedule::Story(_)));
+    let (cluster, roles) = roles::in_containers(housing.cluster(), &config, &|node, port| {
+        housing.door(node, port)
+    })?;
+    roles::lines(cluster.layout(), &[])
+        .iter()
+        .for_each(|it| ui.note(it));
+    roles::unused(roles.as_ref())
+        .iter()
+        .for_each(|it| ui.warn(it));
     have_tools(&cluster)?;
     housing.wire()?;
     let mut provisioned = housed(
         entry,
         &config,
-        (cluster, access),
+        (cluster, access, roles),
         housing.addresses(),
         Arc::new(housing),
         None,
@@ -168,7 +186,7 @@ pub(super) fn supervised(
     let mut provisioned = housed(
         entry,
         config,
-        (cluster, access),
+        (cluster, access, None),
         at,
         Arc::new(servers),
         None,
@@ -182,7 +200,7 @@ pub(super) fn supervised(
 fn housed(
     entry: &RegisteredTarget,
     config: &Config,
-    (cluster, access): (Cluster, Access),
+    (cluster, access, roles): (Cluster, Access, Option<Contained>),
     at: Vec<Address>,
     housing: Arc<dyn Housing>,
     own: Option<Vec<std::net::SocketAddr>>,
@@ -190,13 +208,11 @@ fn housed(
     let file = (entry.kind == TargetKind::Adapter)
         .then(|| adapter_file(config))
         .transpose()?;
-    let members = cluster.members().to_vec();
+    let (members, nodes) = (cluster.members().to_vec(), cluster.clone());
     let around = |system: &Arc<dyn System>, each| -> Arc<dyn System> {
         Arc::new(Housed {
-            system: Arc::clone(system),
             each,
-            members: members.clone(),
-            housing: Arc::clone(&housing),
+            ..Housed::new(system, &nodes, Arc::clone(&housing), roles.clone())
         })
     };
     let mut provisioned = match file.as_ref().filter(|_| entry.has_own_calls()) {

@@ -31,7 +31,14 @@ impl Later {
             service.learn(space.service()?);
         }
         if let Some(housing) = &self.housing {
-            *cluster = cluster.with_companions(|it| !housing.is_done(it));
+            let others = &cluster.nodes()[cluster.members().len()..];
+            let is_done = |name: &str| {
+                others
+                    .iter()
+                    .any(|it| it.name == name && housing.is_done(it))
+            };
+            let layout = cluster.layout().keeping(|name| !is_done(name));
+            *cluster = cluster.clone().with_layout(&layout);
             housing
                 .warnings()
                 .into_iter()

@@ -6,6 +6,7 @@ mod later;
 pub(crate) mod roles;
 
 use std::{
+    collections::BTreeSet,
     hash::{BuildHasher, RandomState},
     net::IpAddr,
     path::Path,
@@ -122,6 +123,7 @@ pub(crate) fn grouped(cluster: Cluster, system: &dyn System) -> Cluster {
 
 /// Adds what the configuration says about the nodes.
 pub(crate) fn described(cluster: Cluster, config: &Config) -> Result<Cluster, Failure> {
+    roles::check_sharing(&cluster, config)?;
     let names = Vec::from_iter(cluster.nodes().iter().map(|node| node.name.as_str()));
     let mut named = config.cluster.addresses.iter();
     if let Some((name, _)) = named.clone().find(|(it, _)| !names.contains(&it.as_str())) {
@@ -459,13 +461,25 @@ pub(crate) fn adapter_file(config: &Config) -> Result<Arc<AdapterFile>, Failure>
     }
 }
 
-/// Returns the executable that the nodes need for an adapter's database: the first word of the launch command. Returns `None` if a
-/// run may bring it.
-pub(crate) fn program(config: &Config, nodes: &[Node]) -> Result<Option<String>, Failure> {
+/// Returns the executables that a node needs for an adapter's database, or that all need: the first words of the launch commands.
+/// There are none if a run may bring them.
+pub(crate) fn programs(
+    config: &Config,
+    nodes: &[Node],
+    node: &str,
+) -> Result<BTreeSet<String>, Failure> {
     let one = roles::stand_ins(config, 1);
     let nodes = if nodes.is_empty() { &one } else { nodes };
     let launched = launchable(&adapter_file(config)?, nodes)?;
-    Ok(launched.needs_program().then(|| launched.program()))
+    let meant = nodes
+        .iter()
+        .find(|it| it.name == node)
+        .map_or(nodes, std::slice::from_ref);
+    Ok(meant
+        .iter()
+        .filter(|_| launched.needs_program())
+        .map(|it| launched.program_of(it))
+        .collect())
 }
 
 /// Returns the system that a run would start on these nodes.
@@ -491,11 +505,11 @@ fn launchable(file: &Arc<AdapterFile>, nodes: &[Node]) -> Result<Launched, Failu
 }
 
 /// Describes how to reach the hosts that a configuration names.
-pub(crate) fn hosts(config: &Config) -> Access {
-    Access::Hosts {
-        nodes: config.cluster.nodes.clone(),
+pub(crate) fn hosts(config: &Config) -> Result<Access, Failure> {
+    Ok(Access::Hosts {
+        nodes: crate::config::roles::hosts(config)?,
         ssh: config.cluster.ssh.clone(),
-    }
+    })
 }
 
 /// Returns the hosts that the configuration names. If it names none, creates or finds a lab. `install` installs the system on this
@@ -507,7 +521,7 @@ pub(crate) fn nodes(
 ) -> Result<(Access, Option<Lab>), Failure> {
     let cluster = &config.cluster;
     if !cluster.nodes.is_empty() {
-        return Ok((hosts(config), None));
+        return Ok((hosts(config)?, None));
     }
     let (lab, owned) = match &cluster.lab {
         None => return Err(admit::no_nodes(config)),

@@ -610,7 +610,11 @@ impl AdapterFile {
     pub fn here(&self) -> Address {
         Address {
             host: "localhost".to_owned(),
-            port: self.port,
+            port: self
+                .layout()
+                .nodes()
+                .first()
+                .map_or(self.port, |it| self.ports_of(it).0),
         }
     }
 }

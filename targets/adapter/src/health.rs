@@ -10,11 +10,15 @@
 
 use std::time::Duration;
 
-use control::{Command, Digest, Error, Excuse, Node, Output};
+use control::{Command, Digest, Error, Excuse, Layout, Local, Node, Output, RemoteExt as _};
 use regex::Regex;
 use serde::Deserialize;
 
-use crate::jinja::{Line, Scope};
+use crate::{
+    AdapterFile,
+    jinja::{Line, Scope},
+    launch::{Each, Site},
+};
 
 /// The time limit for the digest command.
 const DIGESTING: Duration = Duration::from_secs(20);
@@ -86,6 +90,19 @@ impl DigestCommand {
         self.0.has("data") || self.0.has("home")
     }
 
+    /// Runs the command for a node that schism did not start: on this machine, in the directory of the file.
+    pub(crate) fn run_here(&self, file: &AdapterFile, site: Site<'_>) -> Result<Output, Error> {
+        let scope = site.scope(&Each::default(), &file.shared);
+        let words = self
+            .words(&scope, &file.dir.to_string_lossy())
+            .map_err(|reason| Error::Io {
+                node: site.node.name.clone(),
+                what: "the adapter's file".to_owned(),
+                reason,
+            })?;
+        Local::new(site.node.clone()).run(&limited(Command::script(WITHIN, words)))
+    }
+
     /// Returns the arguments with which the script [`WITHIN`] runs the command in the directory `within`.
     pub(crate) fn words(&self, scope: &Scope, within: &str) -> Result<Vec<String>, String> {
         let words = self.0.fill(scope).map_err(|why| format!("digest: {why}"))?;
@@ -118,6 +135,18 @@ pub(crate) fn digests(
         }
     }
     Ok(all)
+}
+
+/// Adds to each digest the group of its node, so that only those of one group are compared.
+pub(crate) fn in_groups(mut digests: Vec<Digest>, layout: &Layout) -> Vec<Digest> {
+    for digest in &mut digests {
+        digest.of.extend(
+            layout
+                .group_of(&digest.node)
+                .map(|it| format!(" of {}", it.name)),
+        );
+    }
+    digests
 }
 
 fn digest(node: &Node, line: &str) -> Result<Digest, Error> {

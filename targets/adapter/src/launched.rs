@@ -18,12 +18,16 @@ use image::Image;
 use kit::Release;
 
 use crate::{
-    AdapterFile, Address, Launch, Offers, borrowed::Original, health, launch::Signal,
-    operations::Changes, plan::Plan, primary::Asking, system::serving,
+    AdapterFile, Address, Launch, Offers,
+    borrowed::Original,
+    health,
+    launch::Signal,
+    operations::Changes,
+    plan::Plan,
+    primary::{self, Asking},
+    system::serving,
 };
 
-/// The time limit for a node to answer the HTTP request of `primary`.
-const CLAIM: Duration = Duration::from_secs(1);
 /// The pause between two attempts of a step that waits for the cluster.
 const PAUSE: Duration = Duration::from_millis(300);
 /// The number of lines of a log that are shown if a node does not start.
@@ -114,7 +118,12 @@ impl Launched {
 
     /// Returns the program that starts a node.
     pub fn program(&self) -> String {
-        String::from_iter(self.plan(&self.nodes[0]).command.first().cloned())
+        self.program_of(&self.nodes[0])
+    }
+
+    /// Returns the program that starts this node.
+    pub fn program_of(&self, node: &Node) -> String {
+        String::from_iter(self.plan(node).command.first().cloned())
     }
 
     /// Returns whether the nodes must have the [`program`](Self::program) before a run, because nothing in the run can bring it.
@@ -259,24 +268,39 @@ impl Launched {
                 )
             })?;
         }
-        self.release.clear(cluster)
+        self.release.clear(&self.hosts(cluster))
     }
 
     fn leaders_over_http(&self) -> Vec<bool> {
-        let http = kit::http::client(CLAIM).timeout(CLAIM).build();
-        let http = http.expect("building an HTTP client without TLS cannot fail");
-        let leads = async |node: &Node| {
-            let Some(Asking::Http { path, port, when }) = &self.plan(node).primary else {
-                return false;
-            };
-            let (host, port) = (node.address.clone(), port.unwrap_or(self.plan(node).port));
-            let url = format!("http://{}{path}", Address { host, port });
-            match http.get(url).send().await {
-                Ok(answer) => when.holds_in(&answer.text().await.unwrap_or_default()),
-                Err(_) => false,
-            }
+        primary::over_http(self.nodes.iter().map(|node| {
+            let (plan, (usual, asked)) = (self.plan(node), self.file.ports_of(&node.name));
+            // On a shared host, both ports go up alike.
+            let port = asked.wrapping_add(plan.port.wrapping_sub(usual));
+            (
+                plan.primary.as_ref(),
+                Address {
+                    host: node.address.clone(),
+                    port,
+                },
+            )
+        }))
+    }
+
+    /// Returns the nodes on the host of this one.
+    fn beside<'a>(&'a self, node: &'a Node) -> impl Iterator<Item = &'a Node> {
+        self.nodes.iter().filter(move |it| {
+            it.name == node.name || !self.layout.is_empty() && it.address == node.address
+        })
+    }
+
+    /// Returns a cluster of the first node of each host.
+    fn hosts(&self, cluster: &Cluster) -> Cluster {
+        let is_first = |name: &str| {
+            self.nodes
+                .iter()
+                .any(|it| it.name == name && self.beside(it).next() == Some(it))
         };
-        kit::block_on(futures::future::join_all(self.nodes.iter().map(leads)))
+        cluster.clone().with_layout(&self.layout.keeping(is_first))
     }
 
     /// Returns the nodes whose plans have something.
@@ -349,12 +373,19 @@ exit 1
             remote.run(&make.root().idempotent())?;
             plan.shipment.send(remote, &plan.daemon.directory)
         })?;
-        self.release.prepare(cluster)?;
-        cluster.on_all(&self.nodes, |node, remote| {
-            let mut create = self.plan(node).create.iter();
-            create.try_for_each(|it| step(remote, it, "creating the volumes"))?;
-            let mut steps = (1..).zip(&self.plan(node).setup);
-            steps.try_for_each(|(n, it)| step(remote, it, &format!("step {n} of `launch.setup`")))
+        let hosts = self.hosts(cluster);
+        self.release.prepare(&hosts)?;
+        // The nodes of a host take turns, because a step may install a package.
+        hosts.on_all(hosts.nodes(), |first, _| {
+            self.beside(first).try_for_each(|node| {
+                let remote = &**cluster.remote(&node.name);
+                let mut create = self.plan(node).create.iter();
+                create.try_for_each(|it| step(remote, it, "creating the volumes"))?;
+                let mut steps = (1..).zip(&self.plan(node).setup);
+                steps.try_for_each(|(n, it)| {
+                    step(remote, it, &format!("step {n} of `launch.setup`"))
+                })
+            })
         })?;
         self.is_new.store(true, Ordering::Relaxed);
         let started = cluster.on_all(&self.nodes, |node, remote| {
@@ -486,15 +517,10 @@ impl Replicas for Launched {
             Some(digest) => remote.run(digest),
             None => Ok(control::Output::default()),
         });
-        let mut digests = health::digests(&nodes, each)?;
-        for digest in &mut digests {
-            digest.of.extend(
-                self.layout
-                    .group_of(&digest.node)
-                    .map(|it| format!(" of {}", it.name)),
-            );
-        }
-        Ok(digests)
+        Ok(health::in_groups(
+            health::digests(&nodes, each)?,
+            &self.layout,
+        ))
     }
 }
 

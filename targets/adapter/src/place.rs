@@ -6,7 +6,8 @@ use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, Visitor};
 use serde_yaml::Value;
 
 /// Returns the error for the value under these keys, in a file with this text. If a key is missing, it points at the map around it.
-pub(crate) fn mistake(text: &str, keys: &[&str], why: &str) -> serde_yaml::Error {
+/// The key of an entry of a list is its position.
+pub fn mistake(text: &str, keys: &[&str], why: &str) -> serde_yaml::Error {
     let error = Seek { keys, why }.deserialize(serde_yaml::Deserializer::from_str(text));
     error.err().unwrap_or_else(|| de::Error::custom(why))
 }
@@ -49,7 +50,15 @@ impl<'de> Visitor<'de> for Seek<'_> {
         visit_str(&str)
     );
 
-    fn visit_seq<A: de::SeqAccess<'de>>(self, _: A) -> Result<(), A::Error> {
+    fn visit_seq<A: de::SeqAccess<'de>>(self, mut list: A) -> Result<(), A::Error> {
+        if let [first, keys @ ..] = self.keys
+            && let Ok(position) = first.parse::<usize>()
+        {
+            for _ in 0..position {
+                list.next_element::<IgnoredAny>()?;
+            }
+            list.next_element_seed(Seek { keys, ..self })?;
+        }
         Err(de::Error::custom(self.why))
     }
 

@@ -1,8 +1,13 @@
 //! The section `primary` of an adapter's file, which says how to ask a node whether it leads.
 
+use std::time::Duration;
+
 use serde::Deserialize;
 
-use crate::{jinja::Script, rules::Condition};
+use crate::{Address, jinja::Script, rules::Condition};
+
+/// The time limit for a node to answer the HTTP request.
+const CLAIM: Duration = Duration::from_secs(1);
 
 /// The way to ask a node whether it is the leader.
 #[derive(Debug, Clone, Deserialize)]
@@ -43,4 +48,20 @@ impl TryFrom<PrimarySection> for Primary {
             _ => Err("`primary` needs either `get` and `when`, or `command`".to_owned()),
         }
     }
+}
+
+/// Asks at each address whether its node leads. Those that are not asked by HTTP do not.
+pub(crate) fn over_http<'a>(all: impl Iterator<Item = (Option<&'a Asking>, Address)>) -> Vec<bool> {
+    let http = kit::http::client(CLAIM).timeout(CLAIM).build();
+    let http = http.expect("building an HTTP client without TLS cannot fail");
+    let leads = async |(asking, at): (Option<&Asking>, Address)| {
+        let Some(Asking::Http { path, when, .. }) = asking else {
+            return false;
+        };
+        match http.get(format!("http://{at}{path}")).send().await {
+            Ok(answer) => when.holds_in(&answer.text().await.unwrap_or_default()),
+            Err(_) => false,
+        }
+    };
+    kit::block_on(futures::future::join_all(all.map(leads)))
 }

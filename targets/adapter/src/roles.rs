@@ -251,6 +251,18 @@ impl AdapterFile {
         self.roles.layout()
     }
 
+    /// Returns the port of the node with this name, and that at which it is asked whether it leads, if it has an address of its own.
+    pub fn ports_of(&self, node: &str) -> (u16, u16) {
+        let role = self.role_of(&Node::new(node, ""));
+        let own = role.and_then(|it| it.port).unwrap_or(self.port);
+        match role.map_or(&self.primary, |it| &it.primary) {
+            Some(Primary(Asking::Http {
+                port: Some(asked), ..
+            })) => (own, *asked),
+            _ => (own, own),
+        }
+    }
+
     fn role_of(&self, node: &Node) -> Option<&Role> {
         let role = self.layout().group_of(&node.name)?.role.clone();
         self.roles
@@ -282,10 +294,7 @@ impl AdapterFile {
     pub(crate) fn ports(&self, nodes: &[Node]) -> BTreeMap<String, u16> {
         let mut ports: BTreeMap<String, u16> = BTreeMap::new();
         for node in nodes {
-            let mut port = self
-                .role_of(node)
-                .and_then(|it| it.port)
-                .unwrap_or(self.port);
+            let mut port = self.ports_of(&node.name).0;
             let neighbours = nodes
                 .iter()
                 .filter(|it| it.address == node.address && !self.roles.is_empty());

@@ -9,15 +9,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-use control::{Cluster, Command, Digest, Error, Excuse, Local, Node, RemoteExt, Replicas, System};
+use control::{Cluster, Digest, Error, Excuse, Node, Replicas, System};
 use history::{Key, Outcome, RegisterCall, RegisterOp};
 
 use crate::{
-    AdapterFile, AdapterTarget, Address,
-    borrowed::Original,
-    health,
-    launch::{Each, Site},
-    stdio::REGISTER,
+    AdapterFile, AdapterTarget, Address, borrowed::Original, health, launch::Site, stdio::REGISTER,
 };
 
 /// The pause between two attempts to reach a node.
@@ -153,7 +149,7 @@ impl Replicas for Attached {
         let Some(digest) = &self.file.health.digest else {
             return Ok(Vec::new());
         };
-        let within = self.file.dir.to_string_lossy();
+
         let each = self.nodes.iter().map(|node| {
             let port = self.client_port(node);
             let site = Site {
@@ -164,13 +160,7 @@ impl Replicas for Attached {
                 home: "",
                 data: "",
             };
-            let scope = site.scope(&Each::default(), &self.file.shared);
-            let words = digest.words(&scope, &within).map_err(|reason| Error::Io {
-                node: node.name.clone(),
-                what: "the adapter's file".to_owned(),
-                reason,
-            })?;
-            Local::new(node.clone()).run(&health::limited(Command::script(health::WITHIN, words)))
+            digest.run_here(&self.file, site)
         });
         health::digests(&self.nodes, each.collect())
     }

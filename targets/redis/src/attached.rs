@@ -1,9 +1,9 @@
 //! Connects a run to existing Redis servers, which schism did not start. The names of all keys of a run have the same prefix, and
 //! these keys are removed at the end of the run.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
-use control::{Cluster, Error};
+use control::{Cluster, Error, Primaries};
 use kit::{ConnectError, Digest, ExternalServers, Node, Replicas};
 use redis::pipe;
 
@@ -15,6 +15,8 @@ use crate::{
 
 /// The largest number of keys that are removed in one request.
 const MANY: usize = 1000;
+/// The time limit for a server to name its role.
+const ANSWER: Duration = Duration::from_millis(500);
 
 /// The connection settings for servers that schism did not start.
 pub(crate) struct RunningServers {
@@ -66,12 +68,30 @@ impl ExternalServers for RunningServers {
         Ok(())
     }
 
+    fn primaries(&self) -> Option<&dyn Primaries> {
+        (self.nodes.len() > 1 && self.access.guide() != Guide::Cluster).then_some(self)
+    }
+
     fn replicas(&self) -> Option<&dyn Replicas> {
         (self.nodes.len() > 1).then_some(self)
     }
 
     fn leftovers(&self) -> String {
         format!("the keys that begin with {}:", self.space)
+    }
+}
+
+impl Primaries for RunningServers {
+    /// Returns the servers that say that they are the primary. One that was replaced says so until a sentinel tells it.
+    fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
+        let ask = async |node: &Node| {
+            let mut server = self.access.own(node).await?;
+            Ok(Info::by(&mut server, &["INFO", "replication"])
+                .await?
+                .has("role", "master"))
+        };
+        let said = kit::ask_all(&self.nodes, ANSWER, ask).into_iter();
+        Ok(said.filter(|it| it.1 == Ok(true)).map(|it| it.0).collect())
     }
 }
 

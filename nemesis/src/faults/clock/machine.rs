@@ -25,6 +25,9 @@ const WRONG_BY: &str = include_str!("wrong_by.sh");
 
 /// Refuses the fault if nodes share a clock, or if root on a node cannot set the clock.
 pub(super) fn check(case: &mut Case<'_>) {
+    if case.refuses_shared_hosts() {
+        return;
+    }
     case.root();
     let facts = Command::script::<&str>(&format!("{SERVICES}{FACTS}"), [])
         .root()

@@ -6,7 +6,10 @@ use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 use control::{Cluster, Command};
 
 use super::{Means, Shaper};
-use crate::net::{Addresses, Containers, NoFilter, detect::unusable};
+use crate::{
+    faults::hosts,
+    net::{Addresses, Containers, NoFilter, detect::unusable},
+};
 
 /// Finds out which tools for shaping packets the nodes support, and measures the round-trip times. `helper` maps the name of
 /// each node to the path of the schism binary on that node.
@@ -56,13 +59,16 @@ fn means(
         .root()
         .idempotent()
         .deadline(Duration::from_secs(20));
-    let answers = cluster.on_each(cluster.nodes(), |_, remote| match remote.container() {
+    // Two trials on one host would disturb each other.
+    let mut nodes = cluster.nodes().to_vec();
+    nodes.retain(|it| hosts::elder(cluster, it).is_none());
+    let answers = cluster.on_each(&nodes, |_, remote| match remote.container() {
         Some(container) => remote.exec(&container.within(look.clone())),
         None => remote.exec(&look),
     });
     let (mut netem, mut delayer, mut doubles) = (true, true, true);
     let mut refused = Vec::new();
-    for (node, answer) in cluster.nodes().iter().zip(answers) {
+    for (node, answer) in nodes.iter().zip(answers) {
         let (no_netem, no_delayer) = match answer {
             Err(error) => (error.to_string(), error.to_string()),
             Ok(output) => {

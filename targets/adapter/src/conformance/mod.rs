@@ -132,6 +132,12 @@ pub fn conduct_on(
 
 /// Starts a node on this machine, unless that would need what only the nodes of a cluster get.
 fn start(file: &AdapterFile, launch: &Launch) -> Result<OwnNode, String> {
+    if let count @ 1.. = file.layout().nodes().len() {
+        return Err(format!(
+            "the roles of {} need a cluster: add --lab {count} (as root), or name a running node with --at HOST:PORT",
+            file.name
+        ));
+    }
     let needs = [
         (!launch.setup.is_empty(), "`launch.setup`"),
         (!launch.bootstrap.is_empty(), "`launch.bootstrap`"),
