@@ -160,7 +160,7 @@ impl System for Housed {
     fn replicas(&self) -> Option<&dyn Replicas> {
         match &self.roles {
             Some(roles) => roles.replicas(),
-            None => self.system.replicas(),
+            None => self.system.replicas().filter(|_| self.members.len() > 1),
         }
     }
     fn excuses(&self) -> Vec<Excuse> {

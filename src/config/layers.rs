@@ -520,9 +520,7 @@ pub(super) fn merge(
                         let is_pair = COMPOSED.contains(&key) && COMPOSED.iter().all(is_set);
                         let others = WAYS.iter().filter(|other| **other != key && !is_pair);
                         for other in others.filter(|other| !said.contains(**other)) {
-                            let had = tree.remove(*other).is_some_and(|it| {
-                                !it.is_null() && it != Value::Sequence(Vec::new())
-                            });
+                            let had = tree.remove(*other).is_some_and(|it| !it.is_null());
                             // A lab has a node for each of those that were placed.
                             if had && key == "lab" && *other != "compose" && !said.contains("roles")
                             {

@@ -202,7 +202,7 @@ impl Placing<'_> {
             }
             None if nodes.is_empty() => format!("no node is left for {unused}"),
             None => format!(
-                "it needs a place for each of {left}, and has {} for them; name one for each, or place them with cluster.roles",
+                "it needs a place for each of {left}, and has {} for them; add or remove places, or use cluster.roles",
                 free.len()
             ),
         };

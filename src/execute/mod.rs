@@ -275,7 +275,7 @@ fn deploy(
         caveats: service.caveats().to_vec(),
     })?;
     dir.write_json(ACCESS, &access)?;
-    account::enter_checks(&mut asked, &config, &service, cluster.members().len());
+    account::enter_checks(&mut asked, &config, &service, cluster.nodes().len());
     if crashes {
         account::close_states(&mut asked, &config, cluster.nodes().len());
     }

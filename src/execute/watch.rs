@@ -259,7 +259,7 @@ impl Watch {
     /// Asks the nodes for digests until they are at the same position or `within` has passed, and returns the last answer. A
     /// difference counts only if it stays. A node that lags gets as long as one that does not serve, if it is to `blame`.
     fn digests(&self, within: Duration, blame: bool, stop: &StopToken) -> Option<Digests> {
-        let nodes = self.cluster.members();
+        let nodes = self.cluster.nodes();
         let replicas = self.system.replicas().filter(|_| nodes.len() > 1)?;
         let began = Instant::now();
         let (mut differed, mut rounds) = (None, 0);
@@ -288,9 +288,18 @@ impl Watch {
             } else {
                 u32::from(stable)
             };
-            let whole = nodes
-                .iter()
-                .all(|n| digests.iter().any(|d| d.node == n.name));
+            // A group may have no digests at all, as routers do.
+            let has_none = |group: &control::Group| {
+                !digests.is_empty() && digests.iter().all(|it| !group.has(&it.node))
+            };
+            let whole = nodes.iter().all(|n| {
+                digests.iter().any(|d| d.node == n.name)
+                    || self
+                        .cluster
+                        .layout()
+                        .group_of(&n.name)
+                        .is_some_and(has_none)
+            });
             let mut positions: BTreeMap<String, Vec<String>> = BTreeMap::new();
             let lags = health::lags(&digests).into_iter();
             for (one, _) in lags.filter(|(one, _)| due.contains(&&one.node)) {

@@ -15,6 +15,7 @@ mod members;
 mod pod_runs;
 mod pods;
 mod remote;
+mod roles;
 use crate::support::root;
 mod strikes;
 use std::{fs, path::Path, process::Command, time::Instant};

@@ -25,6 +25,7 @@ mod members;
 mod moments;
 mod nodes;
 mod overlaps;
+mod placed;
 mod refusals;
 mod secrets;
 mod stories;

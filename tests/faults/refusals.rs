@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// Runs schism in the lab's network namespace, where it reaches the nodes as if they were real hosts.
-fn near(shell: &Shell, lab: &Lab<'_>, args: &[&str]) -> Ended {
+pub(super) fn near(shell: &Shell, lab: &Lab<'_>, args: &[&str]) -> Ended {
     let state = std::fs::read_to_string(format!("/run/schism/labs/{}/supervisor.json", lab.name))
         .expect("the lab is up");
     let state: serde_json::Value = serde_json::from_str(&state).expect("JSON");
@@ -29,12 +29,12 @@ fn near(shell: &Shell, lab: &Lab<'_>, args: &[&str]) -> Ended {
     ended(command.output().expect("nsenter starts"))
 }
 
-fn key_file(lab: &Lab<'_>, name: &str) -> String {
+pub(super) fn key_file(lab: &Lab<'_>, name: &str) -> String {
     format!("/run/schism/labs/{}/{name}", lab.name)
 }
 
 /// Writes a known_hosts file that contains the lab's host key for each node, and returns the path of the file.
-fn known_hosts(shell: &Shell, lab: &Lab<'_>) -> String {
+pub(super) fn known_hosts(shell: &Shell, lab: &Lab<'_>) -> String {
     let key = std::fs::read_to_string(key_file(lab, "host_key.pub")).expect("the lab is up");
     let key: Vec<_> = key.split_whitespace().take(2).collect();
     let lines: String = (1..=3)
