@@ -69,6 +69,8 @@ pub(crate) struct Layers {
     pub(super) origins: BTreeMap<String, Origin>,
     /// The layers above the defaults. Unlike `origins`, the layers include values that were explicitly set to their default.
     pub(super) added: Vec<Value>,
+    /// The configuration file, which has the cases and the profiles.
+    pub(super) file: Option<PathBuf>,
 }
 
 impl Layers {
@@ -88,6 +90,7 @@ impl Layers {
             tree,
             origins: BTreeMap::new(),
             added: Vec::new(),
+            file: None,
         }
     }
 
@@ -121,6 +124,7 @@ impl Layers {
             }
         };
         old_options::trim_file(&mut tree);
+        self.file = Some(path.to_owned());
         self.add(tree, &Origin::File(path.to_owned()));
         Ok(())
     }
@@ -346,7 +350,7 @@ impl Layers {
             Failure::usage(format!("{}: target.at: {why}", layers.origin("target.at")))
         })?;
         config.unset = unset;
-        config.origins = layers.origins;
+        (config.origins, config.file) = (layers.origins, layers.file);
         config.source = NodeSource::of(&config);
         Ok(config)
     }

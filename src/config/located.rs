@@ -22,25 +22,21 @@ impl Config {
     }
 
     fn position(&self, origin: &Origin, path: &str, words: &[&str]) -> Option<String> {
-        let (source, paths) = match origin {
+        let (file, paths) = match origin {
             Origin::Case(number) => (
-                origin_in(&self.origins, "cases"),
+                self.file.as_ref()?,
                 vec![
                     format!("cases.{}.{path}", number - 1),
                     path.to_owned(),
                     "fault_sets".to_owned(),
                 ],
             ),
-            Origin::Profile(name) => (
-                origin_in(&self.origins, &format!("profiles.{name}")),
-                vec![format!("profiles.{name}.{path}")],
-            ),
-            _ => (origin.clone(), vec![path.to_owned()]),
+            Origin::Profile(name) => (self.file.as_ref()?, vec![format!("profiles.{name}.{path}")]),
+            Origin::File(file) => (file, vec![path.to_owned()]),
+            _ => return None,
         };
-        let Origin::File(file) = source else {
-            return None;
-        };
-        let text = files::read_yaml(&file).ok()?;
+
+        let text = files::read_yaml(file).ok()?;
         let mut all = Vec::new();
         leaves(&files::from_yaml(&text).ok()?, "", &mut all);
         let within = paths.iter().flat_map(|path| {

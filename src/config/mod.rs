@@ -83,6 +83,9 @@ pub(crate) struct Config {
     /// The source of each value that is not a default.
     #[serde(skip)]
     pub(crate) origins: BTreeMap<String, Origin>,
+    /// The file that has the cases and the profiles.
+    #[serde(skip)]
+    pub(crate) file: Option<PathBuf>,
     /// The workload.
     pub(crate) workload: WorkloadName,
     /// The settings of each workload.

@@ -163,6 +163,7 @@ impl Layers {
         Self {
             tree,
             added: Vec::new(),
+            file: None,
             origins: origins
                 .map(|(path, o)| (path.clone(), Origin::Recorded(o.clone())))
                 .collect(),
