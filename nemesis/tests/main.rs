@@ -8,6 +8,7 @@ mod again;
 mod clock;
 mod disks;
 mod freeze;
+mod groups;
 mod injector;
 mod ledger;
 mod netem;

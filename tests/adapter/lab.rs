@@ -244,11 +244,11 @@ mod releases {
         let ended = shell.schism(&Vec::from_iter(
             ["hunt", &adapter].into_iter().chain(flags.split(' ')),
         ));
-        let ended = ended.code(1).says("in episodes");
+        ended.code(1);
+        let covered = &shell.hunted()["covered"];
         assert!(
-            !ended.err.contains("at every file operation"),
-            "{}",
-            ended.err
+            covered["tactics"]["plain"].as_u64() > Some(0) && covered["states"] == 0,
+            "{covered}"
         );
         root::assert_nothing_left(shell.path());
     }

@@ -26,32 +26,30 @@ fn tally(shell: &Shell) -> Tally {
 fn a_store_that_syncs_passes_in_all_states_and_one_that_does_not_fails_in_one_that_repeats() {
     let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
-    run(&shell, "syncs-and-repairs", "--time 10m")
-        .code(0)
-        .says("tried: all of them");
+    run(&shell, "syncs-and-repairs", "--time 10m").code(0);
     let all = tally(&shell);
     assert!(
-        all.in_recovery > 0 && all.states > all.in_recovery,
+        all.is_exhausted() && all.in_recovery > 0 && all.states > all.in_recovery,
         "{all:?}"
     );
 
-    run(&shell, "none", "--time 10m --fail-fast")
-        .code(1)
-        .says("power loss of n1 ");
+    run(&shell, "none", "--time 10m --fail-fast").code(1);
+    let cause = &shell.record("cause.json")["cause"];
+    assert!(
+        cause["tested"] == true && cause["needs"][0]["fault"] == "lose-unsynced",
+        "{cause}"
+    );
     let report = read(&shell, "bug.md");
     assert!(
         report.contains("journal: ") && report.contains("data-n1.tar.zst"),
         "{report}"
     );
     assert!(
-        report.contains("to journal") && report.contains("place of the power loss: seen in 0 of"),
-        "{report}"
+        cause["needs"][0]["takes"].to_string().contains("journal"),
+        "{cause}"
     );
     assert!(read(&shell, "report.html").contains("<div class=\"blow\"><bdi>a power loss that "));
-    shell
-        .schism(&["repro", "latest", "--tries", "1"])
-        .code(1)
-        .says("1 of 1");
+    shell.schism(&["repro", "latest", "--tries", "1"]).code(1);
 }
 
 mod nightly {
@@ -118,16 +116,14 @@ mod nightly {
     fn kills_lose_nothing_and_a_server_that_does_not_come_back_fails() {
         let _alone = root::alone(&["/usr/bin/python3"]);
         let shell = Shell::new();
-        run(&shell, "none", "--time 10m --faults kill")
-            .code(0)
-            .says("tried: all of them");
+        run(&shell, "none", "--time 10m --faults kill").code(0);
+        assert!(tally(&shell).is_exhausted());
         for (flaw, finding) in [
-            ("refuses", "does not start"),
-            ("takes-no-writes", "takes no writes"),
+            ("refuses", "no-restart"),
+            ("takes-no-writes", "no-recovery"),
         ] {
-            run(&shell, flaw, "--faults kill --fail-fast")
-                .code(1)
-                .says(finding);
+            run(&shell, flaw, "--faults kill --fail-fast").code(1);
+            assert!(shell.findings().contains(&finding.into()), "{flaw}");
         }
     }
 
@@ -161,25 +157,30 @@ run: { time: 10m, settle: 3s, rate: 30/s, reads: 0.2 }
             let line = format!("hunt flawed.yaml --lab 1 --set run.rate=4/s {more}");
             shell.schism(&Vec::from_iter(line.split(' ')))
         };
-        let exhausted = "the crash states of register on 1 with kill+lose-unsynced";
         hunt(
             "syncs-and-repairs",
             "--budget 90s --jobs 1 --schedule crashes",
         )
-        .code(0)
-        .says(exhausted);
-        let hunts = std::fs::read_dir(shell.path().join("runs/hunts")).expect("there are hunts");
-        let record = hunts
-            .flatten()
-            .map(|it| it.path().join("hunt.json"))
-            .find(|it| it.exists());
-        let record = std::fs::read_to_string(record.expect("a record")).expect("text");
-        assert!(record.contains("register on 1 with"), "{record}");
+        .code(0);
+        let exhausted = &shell.hunted()["covered"]["exhausted"];
+        assert!(
+            exhausted
+                .as_array()
+                .is_some_and(|it| it.contains(&"register on 1 with kill+lose-unsynced".into())),
+            "{exhausted}"
+        );
         // The program has changed since then.
-        hunt("none", "--budget 5m --until-fail --jobs 1")
-            .code(1)
-            .says("at every file operation")
-            .says("5 of 5");
+        hunt("none", "--budget 5m --until-fail --jobs 1").code(1);
+        let record = shell.hunted();
+        assert_ne!(record["covered"]["states"], 0);
+        assert!(
+            record["bugs"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .any(|it| it["hits"] == 5 && it["tries"] == 5),
+            "{record}"
+        );
     }
 
     #[test]

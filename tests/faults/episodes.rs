@@ -10,13 +10,6 @@ use crate::{faults::root, support::Shell};
 
 const STALE: &str = "target: { adapter: etcd, serializable: true }\nexpect: { register: linearizable }\ncluster: { lab: 3 }\nworkloads: { register: { keys: 1 } }";
 
-fn lines(shell: &Shell, file: &str) -> Vec<Value> {
-    read(shell, file)
-        .lines()
-        .map(|it| serde_json::from_str(it).expect("JSON"))
-        .collect()
-}
-
 #[test]
 #[ignore = "needs root, sshd, nft and etcd"]
 fn etcd_elects_behind_held_links_and_only_its_serializable_reads_are_stale() {
@@ -26,7 +19,7 @@ fn etcd_elects_behind_held_links_and_only_its_serializable_reads_are_stale() {
     tell(&shell, &STALE.replace("true", "false"), story)
         .code(0)
         .says("1 change of leader");
-    let faults = lines(&shell, "faults.jsonl");
+    let faults = shell.records("faults.jsonl");
     for kind in ["partition", "kill", "pause"] {
         assert!(
             faults
@@ -59,8 +52,8 @@ mod nightly {
             "[flood n1+n2, wait 1s, detain n1, read n2, wait 3s, write n1, restore, settle]",
         )
         .code(0);
-        assert!(read(&shell, "faults.jsonl").contains("of the clients' packets"));
-        let calls = lines(&shell, "history.jsonl");
+        assert_eq!(shell.record("verdict.json")["faults"]["verified"], 1);
+        let calls = shell.records("history.jsonl");
         assert!(
             calls
                 .iter()
@@ -85,7 +78,7 @@ mod nightly {
                 &format!("target: etcd\ncluster: {{ lab: 1 }}\nschedule: {{ script: {script} }}"),
             );
             shell.schism(&["run", "both.yaml", "--time", "8s", "--rate", "50/s"]);
-            let steps = lines(&shell, "faults.jsonl");
+            let steps = shell.records("faults.jsonl");
             let mut meanwhile = steps.iter().take_while(|it| it["step"] != "heal");
             assert_eq!(
                 meanwhile.any(|it| it["kind"] == "maintenance" && it["step"] == "inject"),

@@ -27,6 +27,7 @@ mod nodes;
 mod overlaps;
 mod placed;
 mod refusals;
+mod roles;
 mod secrets;
 mod stories;
 mod strangers;

@@ -34,8 +34,9 @@ fn a_bug_that_needs_quiet_shrinks_to_its_steps_and_writes_wash_it_away() {
         ALONE,
         "[calls 9, chore idle n1, kill n1, start, stop n1, start, start n1]",
     )
-    .code(1)
-    .says("`start n1` makes no sense here");
+    .code(1);
+    // The last start has nothing to do.
+    assert_eq!(shell.records("story.jsonl").len(), 6);
     let report = read(&shell, "bug.md");
     for step in [
         "Send these requests",
@@ -44,14 +45,18 @@ fn a_bug_that_needs_quiet_shrinks_to_its_steps_and_writes_wash_it_away() {
     ] {
         assert!(report.contains(step), "{report}");
     }
+    shell.schism(&["shrink", "latest", "--tries", "1"]).code(1);
     shell
-        .schism(&["shrink", "latest", "--tries", "1"])
-        .code(1)
-        .says("with a clean stop in place of the kill: seen in 1 of 1")
-        .says("  stop n1\n  start n1\n  stop n1\n");
-    let shrunk = shell.schism(&["repro", "latest-fail", "--tries", "1"]);
-    shrunk.code(1).says("steps each");
-    assert!(!read(&shell, "story.jsonl").contains("chore"));
+        .schism(&["repro", "latest-fail", "--tries", "1"])
+        .code(1);
+    let steps = shell.records("story.jsonl");
+    let faults = Vec::from_iter(
+        steps
+            .iter()
+            .filter(|it| !it["fault"].is_null())
+            .map(|it| &it["step"]),
+    );
+    assert_eq!(faults, ["stop n1", "stop n1"]);
 }
 
 #[test]
@@ -68,8 +73,14 @@ fn a_majority_of_etcd_takes_writes_and_a_store_that_needs_all_nodes_fails() {
         "target: flawed.yaml\ncluster: { lab: 3 }",
         "[kill n3, write]",
     )
-    .code(1)
-    .says("a majority takes no writes");
+    .code(1);
+    assert_eq!(shell.findings(), ["no-recovery"]);
+    assert!(
+        shell
+            .records("health.jsonl")
+            .iter()
+            .any(|it| it["absent"][0] == "n3")
+    );
 }
 
 mod nightly {

@@ -76,6 +76,40 @@ impl Shell {
         std::fs::write(self.path().join(name), text).expect("the file is writable");
     }
 
+    /// Reads the JSON values in a file of the latest run.
+    pub fn records(&self, file: &str) -> Vec<serde_json::Value> {
+        let text = std::fs::read_to_string(self.path().join("runs/latest").join(file))
+            .expect("written by the run");
+        serde_json::Deserializer::from_str(&text)
+            .into_iter()
+            .map(|it| it.expect("JSON"))
+            .collect()
+    }
+
+    /// Reads a JSON file of the latest run.
+    pub fn record(&self, file: &str) -> serde_json::Value {
+        self.records(file).remove(0)
+    }
+
+    /// Returns the codes of the findings of the latest run.
+    pub fn findings(&self) -> Vec<serde_json::Value> {
+        let verdict = self.record("verdict.json");
+        verdict["findings"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(|it| it["code"].clone())
+            .collect()
+    }
+
+    /// Reads the record of the latest hunt.
+    pub fn hunted(&self) -> serde_json::Value {
+        let hunts = std::fs::read_dir(self.path().join("runs/hunts")).expect("there are hunts");
+        let records = hunts.flatten().map(|it| it.path().join("hunt.json"));
+        let text = std::fs::read(records.filter(|it| it.exists()).max().expect("a record"));
+        serde_json::from_slice(&text.expect("a file")).expect("JSON")
+    }
+
     /// Returns a command that runs schism with these arguments, but does not start the command.
     pub fn command(&self, args: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_schism"));

@@ -435,3 +435,39 @@ fn the_card_times_a_failover_and_tells_under_which_partial_cuts_writes_went_on()
     assert!(said("|-write x 2-|", "", "n1 n2|n2 n3").ends_with("under 1 of 1 partial cuts."));
     assert!(said("", "one way: n1", "n1|n2 n3").ends_with("under 0 of 1 one-way cuts."));
 }
+
+#[test]
+fn a_node_counts_within_its_own_group() {
+    let names = |all: &str| Vec::from_iter(all.split(' ').map(str::to_owned));
+    for (sides, expected) in [
+        (
+            "a1 b1|r a2 a3 b2 b3",
+            "a1 b1: Minority, r a2 a3 b2 b3: Majority",
+        ),
+        (
+            "a1 a2|r a3 b1 b2 b3",
+            "a1 a2: Majority, r a3 b1 b2 b3: Minority",
+        ),
+        (
+            "a1 a2 b1|r a3 b2 b3",
+            "a1 a2: Majority, b1: Minority, r a3: Minority, b2 b3: Majority",
+        ),
+        ("a1|a2 a3", "a1: Minority, a2 a3: Majority, r: Others"),
+        (
+            "a1 r b1 b2 b3|a2 a3 r b1 b2 b3",
+            "a1: Minority, a2 a3: Majority, r: Others",
+        ),
+    ] {
+        let found = standings(
+            &cut(0, sides, 0, None),
+            &names("r"),
+            &[names("a1 a2 a3"), names("b1 b2 b3")],
+        );
+        let found = Vec::from_iter(
+            found
+                .iter()
+                .map(|it| format!("{}: {:?}", it.0.join(" "), it.1)),
+        );
+        assert_eq!(found.join(", "), expected);
+    }
+}

@@ -68,14 +68,17 @@ pub(super) fn apply(
     (errors.into_iter().flatten().collect(), told.concat())
 }
 
-pub(super) fn is_refusal(error: &Error) -> bool {
-    matches!(
-        error,
+/// Returns what a node has said, if the system has refused its request.
+pub(super) fn refusal(error: &Error) -> Option<String> {
+    match error {
         Error::Status {
             status: control::REFUSED,
+            node,
+            stderr,
             ..
-        }
-    )
+        } => Some(format!("{node}: {stderr}")),
+        _ => None,
+    }
 }
 
 /// Returns whether a command has missed its deadline, or has ended as `curl -m` and `timeout` do when they miss theirs.

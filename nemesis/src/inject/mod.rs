@@ -406,19 +406,17 @@ impl Injector {
         let began = (self.clock)();
         let (mut errors, told) = hands::apply(&self.cluster, &plan.actions, &mut facts);
         self.disarm(fault);
-        let is_refused = plan.kind == Kind::Membership
-            && errors.len() == plan.actions.len()
-            && errors.iter().all(hands::is_refusal);
+        let refusals = Vec::from_iter(errors.iter().filter_map(hands::refusal));
         facts.timed_out = plan.kind == Kind::Maintenance
             && !errors.is_empty()
             && errors.iter().all(hands::is_timeout);
         errors.retain(|_| !facts.timed_out);
         let errors = Vec::from_iter(errors.iter().map(ToString::to_string));
-        if is_refused {
+        if plan.kind == Kind::Membership && refusals.len() == plan.actions.len() {
             hands::at_once(&plan.actions, |action| self.settled(fault, action));
             self.vigil.release(fault, (self.clock)(), &[]);
             self.registry.leave(fault);
-            return self.not_injected(fault, &plan, began, "skipped", &errors.join("; "));
+            return self.not_injected(fault, &plan, began, "skipped", &refusals.join("; "));
         }
         let applied = errors.is_empty();
         if applied && ends == Ends::WhileApplied {

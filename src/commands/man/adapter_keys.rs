@@ -79,6 +79,11 @@ pub(super) const GROUPS: [Group; 17] = [
                 "tiny",
                 "Settings that make rare work common, by name. `target.tiny=true` and hunts use them.",
             ),
+            ("roles", "The kinds of node by name, if they differ."),
+            (
+                "owner",
+                "A script that prints the group, the node or the address that owns a key. It runs on a node with clients, and gets `$key`, `$space` and `$workload`.",
+            ),
             ("primary", "How to ask a node whether it leads."),
             (
                 "move_leader",
@@ -286,6 +291,10 @@ pub(super) const GROUPS: [Group; 17] = [
                 "Scripts that run on the first node after all have started. Each is repeated until it succeeds.",
             ),
             (
+                "started",
+                "Scripts that run on each node in turn after `bootstrap`, and after a start with `joining`. Each is repeated until it succeeds.",
+            ),
+            (
                 "healthy",
                 "A script that succeeds if the node serves. schism waits for it at the start, and after the faults.",
             ),
@@ -397,11 +406,47 @@ pub(super) const GROUPS: [Group; 17] = [
         ],
     },
     Group {
+        title: "A role",
+        about: "An entry of `roles`. A file with roles has the last five of these keys only here, where they apply within each group.",
+        place: "roles: { a: { KEY } }",
+        keys: &[
+            ("count", "The number of nodes in each group. Default: 1."),
+            ("groups", "The number of groups. Default: 1."),
+            (
+                "clients",
+                "Whether clients call its nodes. Default: true, unless another role says true.",
+            ),
+            ("port", "The port of its nodes. Default: that of the file."),
+            (
+                "launch",
+                "It completes the `launch` at the top: lists are joined, and maps merged. Its `bootstrap` runs on the first node of each group; the one at the top runs after `started`.",
+            ),
+            ("primary", "How to ask a node whether it leads its group."),
+            (
+                "digest",
+                "The command that prints a node's position and digest.",
+            ),
+            ("chores", "The tasks of the fault `maintenance`, by name."),
+            ("membership", "How members leave and join."),
+            (
+                "move_leader",
+                "A script that makes the node `to` the leader.",
+            ),
+        ],
+    },
+    Group {
         title: "A chore",
         about: "An entry of `chores`.",
         place: "chores: { a: { KEY } }",
         keys: &[
-            ("run", "A script that does the task on its node."),
+            (
+                "run",
+                "A script that does the task on its node. If it uses `to`, each injection draws a destination.",
+            ),
+            (
+                "to",
+                "The role or group of the destination. Default: another group of the node's role, or else another node.",
+            ),
             (
                 "look",
                 "A script that prints something else after the task than before it.",
@@ -419,6 +464,10 @@ pub(super) const GROUPS: [Group; 17] = [
                 "A script that asks the other nodes, and prints the name or the address of each member.",
             ),
             ("remove", "A script that asks for the removal of its node."),
+            (
+                "refused",
+                "A pattern for `grep -E`. If `remove` prints a match, the system has refused, and the fault is skipped.",
+            ),
             (
                 "add",
                 "A script that announces its node as a new member. Leave it out if a node joins by starting.",
@@ -490,7 +539,7 @@ pub(super) const GROUPS: [Group; 17] = [
 ];
 
 /// What templates can use in the texts that concern a node.
-pub(super) const VALUES: [(&str, &str); 13] = [
+pub(super) const VALUES: [(&str, &str); 15] = [
     ("{node}", "The node's name, such as `n1`."),
     ("{address}", "Its address."),
     ("{port}, {peer}", "The port for clients, and the next port."),
@@ -519,11 +568,19 @@ pub(super) const VALUES: [(&str, &str); 13] = [
     ("{{ settings }}", "The settings of the server, as texts."),
     (
         "{{ joining }}",
-        "True in `launch.command`, `launch.env` and `launch.setup` once the node has been removed from the cluster.",
+        "True in `launch.command`, `launch.env`, `launch.setup` and `launch.started` once the node has been removed from the cluster.",
     ),
     (
         "{{ to }}",
-        "The new leader in `move_leader`, with `name`, `address` and `index`.",
+        "The new leader in `move_leader`, or the destination of a chore, with `name`, `address` and `index`.",
+    ),
+    (
+        "{{ role }}, {{ group }}",
+        "Those of the node, in a file with roles. The lists and numbers above are then those of its group.",
+    ),
+    (
+        "{{ roles.NAME }}, {{ groups.NAME }}",
+        "The nodes of a role or group. With roles, each node also has `role`, `group`, `port` and `peer`.",
     ),
 ];
 

@@ -96,12 +96,20 @@ fn shrink_keeps_only_the_necessary_fault_out_of_four() {
         "-o",
         "least.yaml",
     ];
-    let said = shell.schism(&args).code(1);
-    said.says("4 faults over 8s")
-        .says("the whole run: ")
-        .says("smallest: 1 fault")
-        .says("partition {n1 n2} | {n3 n4 n5}")
-        .says("to reproduce it: schism repro least.yaml");
+    shell.schism(&args).code(1);
+    let least = std::fs::read_to_string(shell.path().join("least.yaml")).expect("written");
+    let least: serde_yaml::Value = serde_yaml::from_str(&least).expect("YAML");
+    let script: Vec<nemesis::Line> =
+        serde_yaml::from_value(least["schedule"]["script"].clone()).expect("a script");
+    assert_eq!(
+        Vec::from_iter(
+            script
+                .iter()
+                .flat_map(|it| &it.inject)
+                .map(ToString::to_string)
+        ),
+        ["partition@n1+n2"]
+    );
     let calls = shell.path().join("least.jsonl");
     assert!(
         calls.is_file(),
@@ -111,7 +119,7 @@ fn shrink_keeps_only_the_necessary_fault_out_of_four() {
         .schism(&["check", "least.jsonl", "--workload", "register"])
         .code(1);
     let again = ["repro", "least.yaml", "--tries", "4", "--first"];
-    shell.schism(&again).code(1).says("reproduced: ");
+    shell.schism(&again).code(1);
     // `shrink` makes many runs, but keeps only those that are needed: the original run, and the last run that showed the
     // violation. The repetitions by `repro` are kept, too.
     let list = shell.schism(&["list", "--json"]).code(0);

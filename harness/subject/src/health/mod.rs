@@ -373,14 +373,13 @@ impl Health {
                 Remark::Stalled(it) => health.stalled = it,
                 Remark::Untold { why } => _ = health.untold.get_or_insert(why),
                 Remark::Groups { groups } => {
-                    // Behind routers, any group may have the data.
-                    let is_direct = groups
-                        .groups()
-                        .iter()
-                        .any(|it| it.serves_clients && it.keeps_data);
-                    health.companions = groups
-                        .keeping(|it| is_direct && !groups.serves_clients(it))
-                        .nodes();
+                    // Behind routers, any group may have the data. So may shards, and a group with a leader.
+                    let all = groups.groups().iter();
+                    let is_direct = all.clone().any(|it| it.serves_clients && it.keeps_data);
+                    let helping = all.filter(|it| {
+                        is_direct && !it.serves_clients && !it.has_leader && it.name == it.role
+                    });
+                    health.companions = helping.flat_map(|it| it.nodes.clone()).collect();
                     health.layout = groups;
                 }
                 Remark::Companions { nodes } => health.companions = nodes,

@@ -378,3 +378,41 @@ fn a_difference_that_a_later_write_hides_is_no_pass() {
     assert_eq!(after("b", "a"), [super::nodes::UNPROVEN]);
     assert_eq!(after("b", "b"), ["diverged"]);
 }
+
+#[test]
+fn writes_are_demanded_only_while_every_group_has_its_majority() {
+    let without = |absent: &[&str]| {
+        let layout = control::Layout::from_iter(control::Group::of_role("s", 2, 3));
+        let (absent, present): (Vec<_>, Vec<_>) = layout
+            .nodes()
+            .into_iter()
+            .partition(|it| absent.contains(&it.as_str()));
+        let asked = |node: &String| Asked {
+            seen: Unwell::named(node),
+            has_served: false,
+            refused: 5,
+        };
+        let writes = Writes {
+            from: at(10),
+            until: at(60),
+            taken: false,
+            is_to_blame: true,
+            nodes: present.iter().map(asked).collect(),
+            overload: None,
+        };
+        let entries = [
+            Entry::Terms(terms()),
+            Entry::Standstill(Standstill { absent, writes }),
+        ];
+        let health = Health {
+            layout,
+            ..entries.into_iter().collect()
+        };
+        codes(&judge(&Circumstances {
+            health,
+            ..Circumstances::default()
+        }))
+    };
+    assert_eq!(without(&["s1-1", "s2-1"]), ["no-recovery"]);
+    assert_eq!(without(&["s1-1", "s1-2"]), [super::nodes::UNPROVEN]);
+}
