@@ -1,7 +1,5 @@
 //! Tests stories in episodes: on etcd, and on a small server with one chosen flaw.
 
-use serde_json::Value;
-
 use super::{
     health::{read, write_adapter},
     stories::tell,

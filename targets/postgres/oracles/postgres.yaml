@@ -15,6 +15,7 @@ removals:
     script: |
       psql -X -h /var/lib/schism-postgres -U postgres -c "DELETE FROM schism.elements"
   old_rows:
+    time: 15s
     run: [postgres, --workload, predicates, --set, target.isolation=read-committed]
     finding: lost-write
     script: |
