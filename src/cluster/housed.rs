@@ -87,9 +87,13 @@ impl Housed {
         housing: Arc<dyn Housing>,
         roles: Option<adapter::Contained>,
     ) -> Self {
+        let may_be_sentinels = |it: &control::Group| {
+            !it.serves_clients && (it.nodes.len() > 2 || it.role.contains("sentinel"))
+        };
         Self {
             // Redis leaves that to its sentinels.
-            fails_over: system.name() != "redis" || !cluster.layout().is_empty(),
+            fails_over: system.name() != "redis"
+                || cluster.layout().groups().iter().any(may_be_sentinels),
             system: Arc::clone(system),
             each: Vec::new(),
             members: cluster.members().to_vec(),

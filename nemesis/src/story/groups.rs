@@ -124,7 +124,12 @@ impl Groups {
     /// Returns the sets of nodes in which episodes play: the groups whose leader can change, or else those with copies, or else all nodes.
     pub(super) fn arenas(&self) -> Vec<Vec<String>> {
         let mut groups = self.scopes.groups(None);
-        groups.retain(|it| it.keeps_data && it.nodes.len() > 1);
+        let is_direct = groups.iter().any(|it| it.serves_clients && it.keeps_data);
+        groups.retain(|it| {
+            it.keeps_data
+                && it.nodes.len() > 1
+                && (it.has_leader || it.serves_clients || !is_direct)
+        });
         if groups.iter().any(|it| it.has_leader) {
             groups.retain(|it| it.has_leader);
         }

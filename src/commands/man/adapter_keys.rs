@@ -11,7 +11,7 @@ pub(super) struct Group {
     pub(super) keys: &'static [(&'static str, &'static str)],
 }
 
-pub(super) const GROUPS: [Group; 17] = [
+pub(super) const GROUPS: [Group; 18] = [
     Group {
         title: "The top level",
         about: "A file needs `adapter`, and either `ops` or `stdio`. Paths are relative to the file.",
