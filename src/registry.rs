@@ -383,6 +383,17 @@ impl RegisteredTarget {
             let why = format!("{} does not support --at", self.name);
             return Err(Failure::usage(why));
         };
+        // Behind routers, such options also tell the clients what to expect.
+        if let Some(Ok(own)) = self.service(options, Vec::new())
+            && own
+                .system()
+                .layout()
+                .groups()
+                .iter()
+                .any(|it| it.serves_clients && it.keeps_data)
+        {
+            return Err(self.refusal("options that give nodes their roles cannot be set for servers that are already running"));
+        }
         let count = servers.at.len();
         let make = |own: &Mapping| (product.attached)(own, servers, certificate);
         self.made(product, options, count, make)

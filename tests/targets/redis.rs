@@ -142,6 +142,39 @@ fn a_member_that_has_forgotten_its_cluster_has_not_recovered() {
 mod nightly {
     use super::*;
 
+    #[test]
+    #[ignore = "needs root, sshd, nft and Redis"]
+    fn a_slot_that_was_moved_halfway_loses_nothing_and_its_move_is_finished() {
+        let _alone = root::alone(&["redis-server", "redis-cli"]);
+        let half = r#"export REDISCLI_AUTH=$(sed -n 's/^requirepass //p' /var/lib/schism-redis/redis.conf | tr -d '"')
+            key=$(redis-cli randomkey | grep ^schism:) || exit
+            slot=$(redis-cli cluster keyslot "$key")
+            other=$(redis-cli cluster nodes | grep -v myself | sed 's/^[^ ]* //; s/:.*//; q')
+            redis-cli -h "$other" cluster setslot "$slot" importing "$(redis-cli cluster myid)"
+            redis-cli cluster setslot "$slot" migrating "$(redis-cli -h "$other" cluster myid)"
+            redis-cli migrate "$other" 6379 "$key" 0 5000 auth "$REDISCLI_AUTH" | grep OK"#;
+        let run = "redis --set target.topology=cluster --workload register --rate 50/s --time 12s";
+        root::run_beside(&Shell::new(), "3", &Vec::from_iter(run.split(' ')), half).code(0);
+    }
+
+    /// A story passes only if each of its steps has taken effect.
+    #[test]
+    #[ignore = "needs root, sshd, nft and Redis"]
+    fn slots_move_and_a_shard_of_two_replaces_its_primary() {
+        let _alone = root::alone(&["redis-server", "redis-cli"]);
+        let shell = Shell::new();
+        shell.write("moves.yaml", MOVES);
+        shell.judged(&["run", "moves.yaml"]).code(0);
+    }
+
+    const MOVES: &str = "
+target: { adapter: redis, topology: cluster }
+cluster: { lab: 6 }
+workload: list-append
+schedule:
+  story: [calls 100, chore move-slots owner to shard1, calls 100, replace shard1.leader, calls 100]
+";
+
     const SHARDS: &str = "
 target: { adapter: redis, topology: cluster }
 cluster: { lab: 6 }

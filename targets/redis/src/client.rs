@@ -73,10 +73,15 @@ impl Session for RedisClient {
     }
 }
 
+/// Returns the name of the Redis key for an object, among the keys that begin with `space`.
+pub(crate) fn name(space: &str, kind: &str, key: &Key) -> String {
+    format!("{space}:{kind}:{key}")
+}
+
 impl RedisClient {
     /// Returns the name of the Redis key for an object.
     pub(crate) fn name(&self, kind: &str, key: &Key) -> String {
-        format!("{}:{kind}:{key}", self.space)
+        name(&self.space, kind, key)
     }
 
     /// Runs a read-only command on the server that has `key`.
@@ -122,7 +127,7 @@ impl RedisClient {
         }
         let mut wait = cmd("WAIT");
         wait.arg(wanted).arg(REPLICATED);
-        let had = self.lines.ask::<u8>(key, Question::One(&wait)).await;
+        let had = self.lines.follow_up::<u8>(key, Question::One(&wait)).await;
         let unknown = |error| CallError {
             certainty: Certainty::MayHaveHappened,
             class: PARTLY_DONE.name,

@@ -37,10 +37,11 @@ pub(crate) fn check(settings: &BTreeMap<String, String>) -> Result<(), String> {
 }
 
 /// Returns the configuration of the server on a node. If the node also runs a sentinel, the sentinel's configuration is appended.
-/// The user's `settings` come last in each, because the last line counts.
+/// The user's `settings` come last in each, because the last line counts. `all` are the servers, and `sentinels` the nodes that run
+/// only a sentinel.
 pub(crate) fn text(
     node: &Node,
-    all: &[Node],
+    (all, sentinels): (&[Node], &[Node]),
     guide: Guide,
     options: &Options,
     password: &Password,
@@ -56,8 +57,10 @@ pub(crate) fn text(
     let mut sentinel = String::new();
     match guide {
         Guide::Nobody => {}
+        // The barrier keeps a spare replica in its shard.
         Guide::Cluster => text.push_str(&format!(
-            "cluster-enabled yes\ncluster-config-file nodes.conf\ncluster-node-timeout 2000\ncluster-announce-ip {address}\n"
+            "cluster-enabled yes\ncluster-config-file nodes.conf\ncluster-node-timeout 2000\ncluster-announce-ip {address}\n\
+             cluster-migration-barrier 999\n"
         )),
         Guide::Sentinel => {
             let first = &all[0];
@@ -65,7 +68,8 @@ pub(crate) fn text(
             if node != first {
                 text.push_str(&format!("replicaof {} {PORT}\n", first.address));
             }
-            let majority = all.len() / 2 + 1;
+            let voters = if sentinels.is_empty() { all } else { sentinels };
+            let majority = voters.len() / 2 + 1;
             sentinel.push_str(&format!(
                 "{SENTINEL}\nbind 0.0.0.0\nport {SENTINEL_PORT}\nrequirepass {password}\nsentinel sentinel-pass {password}\n\
                  dir {HOME}\nsentinel announce-ip {address}\n\
@@ -85,7 +89,11 @@ pub(crate) fn text(
             Some(_) => {}
         }
     }
-    text + &sentinel
+    match sentinels {
+        [] => text + &sentinel,
+        _ if sentinels.contains(node) => sentinel,
+        _ => text,
+    }
 }
 
 #[cfg(test)]
@@ -108,7 +116,7 @@ mod tests {
             let password = Password::new("sesame");
             text(
                 &all[at],
-                &all,
+                (&all, &[]),
                 guide,
                 &Options::default(),
                 &password,
@@ -124,6 +132,25 @@ mod tests {
         assert!(!said(0, Guide::Nobody).contains("sentinel"));
         let clustered = said(1, Guide::Cluster);
         assert!(clustered.contains("cluster-enabled yes") && !clustered.contains("replicaof"));
+    }
+
+    #[test]
+    fn sentinels_on_their_own_nodes_have_their_own_majority() {
+        let all =
+            Vec::from_iter((1..=7).map(|n| Node::new(format!("n{n}"), format!("10.77.0.{n}"))));
+        let (options, password) = (Options::default(), Password::new("sesame"));
+        let said = |at: usize| {
+            text(
+                &all[at],
+                all.split_at(2),
+                Guide::Sentinel,
+                &options,
+                &password,
+                &BTreeMap::new(),
+            )
+        };
+        assert!(!said(1).contains("sentinel") && said(2).starts_with(SENTINEL));
+        assert!(said(2).contains("sentinel monitor schism 10.77.0.1 6379 3\n"));
     }
 
     #[test]

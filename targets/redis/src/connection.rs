@@ -22,6 +22,8 @@ use crate::{
 const CONNECT: Duration = Duration::from_secs(1);
 /// The time within which a server must accept a connection with TLS.
 const CONNECT_ENCRYPTED: Duration = Duration::from_secs(3);
+/// The time after which a client also asks the next sentinel.
+const NEXT_SENTINEL: Duration = Duration::from_millis(200);
 /// The name under which Sentinel knows the primary.
 pub(crate) const PRIMARY: &str = "schism";
 
@@ -30,7 +32,7 @@ pub(crate) const PRIMARY: &str = "schism";
 pub(crate) enum Guide {
     /// No source is needed: a client uses the server of its own node.
     Nobody,
-    /// The sentinel on the client's node. A sentinel knows which server is the primary.
+    /// A sentinel, which knows which server is the primary.
     Sentinel,
     /// The Redis Cluster server on the client's node. It knows which server holds each key.
     Cluster,
@@ -40,6 +42,8 @@ pub(crate) enum Guide {
 #[derive(Clone)]
 pub(crate) struct Access {
     servers: Vec<Server>,
+    /// The nodes that run only a sentinel. Without any, each server has one on its node.
+    pub(crate) sentinels: Vec<Node>,
     login: Login,
     guide: Guide,
     database: u16,
@@ -61,6 +65,7 @@ impl Access {
     pub(crate) fn new(servers: Vec<Server>, login: Login, guide: Guide) -> Self {
         Self {
             servers,
+            sentinels: Vec::new(),
             login,
             guide,
             database: 0,
@@ -132,8 +137,24 @@ impl Access {
         Ok(shares.map(|share| share.primary).collect())
     }
 
-    /// Asks the sentinel of a node for the address of the primary.
+    /// Asks the sentinel of a node for the address of the primary. For a server without one, asks all in turn. Each server begins with
+    /// another, so that a sentinel which is cut off keeps some clients.
     pub(crate) async fn leader(&self, node: &Node) -> Result<Place, String> {
+        let position = self.servers.iter().position(|it| it.node.name == node.name);
+        let Some(first) = position.filter(|_| !self.sentinels.is_empty()) else {
+            return self.named_by(node).await;
+        };
+        let asked = Vec::from_iter((0..self.sentinels.len()).map(|turn| {
+            Box::pin(async move {
+                tokio::time::sleep(NEXT_SENTINEL * turn as u32).await;
+                self.named_by(&self.sentinels[(first + turn) % self.sentinels.len()])
+                    .await
+            })
+        }));
+        Ok(futures::future::select_ok(asked).await?.0)
+    }
+
+    async fn named_by(&self, node: &Node) -> Result<Place, String> {
         let mut sentinel = self.sentinel(node).await?;
         let mut ask = cmd("SENTINEL");
         ask.arg("GET-MASTER-ADDR-BY-NAME").arg(PRIMARY);

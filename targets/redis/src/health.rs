@@ -56,7 +56,7 @@ pub(crate) async fn look(
     let replication = Info::by(&mut server, &["INFO", "replication"]).await?;
     let leads = replication.has("role", "master");
     if leads && replication.number("connected_slaves") < replicas {
-        // A handover that fails halfway leaves a replica in another shard. Redis does not undo what an operator has asked for.
+        // An operator may have moved a replica to another shard, which Redis does not undo.
         let have_moved = access.guide() == Guide::Cluster && {
             let said = cmd("CLUSTER")
                 .arg("NODES")
@@ -69,7 +69,6 @@ pub(crate) async fn look(
         }
     }
     match access.guide() {
-        Guide::Nobody => Ok(()),
         Guide::Cluster => {
             let cluster = Info::by(&mut server, &["CLUSTER", "INFO"]).await?;
             let met = cluster.number("cluster_known_nodes");
@@ -85,17 +84,37 @@ pub(crate) async fn look(
                 false => Err("not all hash slots are served".to_owned()),
             }
         }
-        Guide::Sentinel => sentinel(access, node, servers - 1).await,
+        Guide::Sentinel if access.sentinels.is_empty() => {
+            sentinel(access, node, servers, servers).await
+        }
+        Guide::Nobody | Guide::Sentinel => Ok(()),
+    }
+}
+
+/// Checks that no slot is on its way to or from a member of a Redis Cluster.
+pub(crate) async fn rests(access: &Access, node: &Node) -> Result<(), String> {
+    let said = Info::by(&mut access.own(node).await?, &["CLUSTER", "NODES"]).await?;
+    match said.0.contains(" [") {
+        true => Err("the move of a hash slot is not finished".to_owned()),
+        false => Ok(()),
     }
 }
 
 /// Checks whether the sentinel of a node knows all replicas and all other sentinels, and reaches the primary.
-async fn sentinel(access: &Access, node: &Node, others: usize) -> Result<(), String> {
+pub(crate) async fn sentinel(
+    access: &Access,
+    node: &Node,
+    servers: usize,
+    sentinels: usize,
+) -> Result<(), String> {
     let mut sentinel = access.sentinel(node).await?;
     let mut ask = cmd("SENTINEL");
     let known = ask.arg("MASTER").arg(PRIMARY);
     let known: BTreeMap<String, String> = known.query_async(&mut sentinel).await.map_err(words)?;
-    for field in ["num-slaves", "num-other-sentinels"] {
+    for (field, others) in [
+        ("num-slaves", servers - 1),
+        ("num-other-sentinels", sentinels - 1),
+    ] {
         if known.get(field).is_none_or(|n| *n != others.to_string()) {
             return Err(format!(
                 "its sentinel has not discovered all other nodes ({field})"

@@ -38,6 +38,18 @@ pub(crate) enum Failure {
     Partly(Vec<RedisError>),
 }
 
+impl Failure {
+    /// Returns the server in the refusal `ASK SLOT HOST:PORT`.
+    fn importer(&self) -> Option<Place> {
+        let (Self::Asked(error) | Self::Aborted(error)) = self else {
+            return None;
+        };
+        let detail = error.detail().filter(|_| error.code() == Some("ASK"))?;
+        let (host, port) = detail.split_once(' ')?.1.rsplit_once(':')?;
+        Some((host.to_owned(), port.parse().ok()?))
+    }
+}
+
 /// The connections of a client, and its knowledge of which server has which keys.
 pub(crate) struct Lines {
     access: Arc<Access>,
@@ -46,6 +58,8 @@ pub(crate) struct Lines {
     /// The ranges of hash slots, each with the primary that serves it. Empty if they must be looked up again.
     shares: Vec<Share>,
     open: BTreeMap<Place, MultiplexedConnection>,
+    /// The server that got the last request in place of the slot's owner, because the slot is moving there.
+    importer: Option<Place>,
 }
 
 impl Lines {
@@ -57,6 +71,7 @@ impl Lines {
             node,
             open: BTreeMap::new(),
             shares,
+            importer: None,
         };
         if let [only] = &lines.shares[..] {
             let only = only.primary.clone();
@@ -71,16 +86,36 @@ impl Lines {
         key: &str,
         question: Question<'_>,
     ) -> Result<T, Failure> {
+        self.importer = None;
+        self.follow_up(key, question).await
+    }
+
+    /// Sends commands to the server that has answered the last ones, which were about the same key.
+    pub(crate) async fn follow_up<T: FromRedisValue>(
+        &mut self,
+        key: &str,
+        question: Question<'_>,
+    ) -> Result<T, Failure> {
         let mut tries = 0;
         loop {
             tries += 1;
             let place = self.place(key).await.map_err(Failure::Unsent)?;
             self.access.note_receiver(&place);
             let mut connection = self.to(&place).await.map_err(Failure::Unsent)?;
+            if self.importer.is_some()
+                && let Err(error) = redis::cmd("ASKING").exec_async(&mut connection).await
+            {
+                self.open.remove(&place);
+                return Err(Failure::Unsent(kit::causes(&error)));
+            }
             let failure = match send(&mut connection, question).await {
                 Ok(answer) => return Ok(answer),
                 Err(failure) => failure,
             };
+            self.importer = failure.importer().filter(|_| self.shares.len() > 1);
+            if self.importer.is_some() && tries < TRIES {
+                continue;
+            }
             let code = match &failure {
                 Failure::Asked(error) => error.code(),
                 Failure::Aborted(_) => Some("EXECABORT"),
@@ -107,6 +142,9 @@ impl Lines {
     }
 
     async fn place(&mut self, key: &str) -> Result<Place, String> {
+        if let Some(importer) = &self.importer {
+            return Ok(importer.clone());
+        }
         let slot = slot(key);
         // During a failover, a member may know no owner of some slots.
         if !self.shares.iter().any(|share| share.slots.contains(&slot)) {

@@ -17,6 +17,7 @@ use crate::{
     configuration,
     connection::{Access, Guide},
     redlock::Redlock,
+    roles::{self, Roles},
     settings::Settings,
     software::SOFTWARE,
     system::SPACE,
@@ -56,6 +57,8 @@ impl kit::Product for Product {
         ("database", "the number of the database; only with --at"),
     ];
 
+    const MORE_OPTIONS: Option<kit::MoreOptions> = Some(Roles::OPTIONS);
+
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const ATTACHES: bool = true;
@@ -88,6 +91,12 @@ impl kit::Product for Product {
             );
         }
         configuration::check(release.settings())?;
+        let (nodes, sentinels) = roles::split(&nodes);
+        if !sentinels.is_empty() && Guide::of(options.topology, nodes.len()) != Guide::Sentinel {
+            return Err(
+                "sentinels: they need the topology sentinel, and two servers or more".to_owned(),
+            );
+        }
         let replicas = match nodes.len() {
             0 => 0,
             servers => options.topology.replicas(servers)?,
@@ -98,10 +107,10 @@ impl kit::Product for Product {
             ));
         }
         let settings = Settings::chosen(options.flush, release.settings(), replicas > 0);
-        let redis = Redis::of(release, nodes.clone(), &options, replicas);
-        let access = Arc::clone(&redis.access);
+        let redis = Redis::of(release, nodes.clone(), sentinels, &options, replicas);
+        let (access, chosen) = (Arc::clone(&redis.access), redis.chosen.clone());
         Ok(explained(
-            serving(redis, access, &options, SPACE, nodes),
+            serving(redis, access, &options, SPACE, nodes).choosing(&chosen),
             &settings,
         ))
     }

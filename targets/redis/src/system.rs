@@ -1,6 +1,6 @@
 //! Runs Redis on its nodes, in one of four arrangements: a single server; a primary with replicas; a Redis Cluster; or several
-//! independent servers. With a primary and replicas, each node also runs a sentinel. If the primary is lost, a majority of the
-//! sentinels promotes a replica.
+//! independent servers. With a primary and replicas, sentinels run beside the servers or on nodes of their own. If the primary is lost,
+//! a majority of the sentinels promotes a replica.
 
 use std::{
     net::{SocketAddr, ToSocketAddrs},
@@ -9,15 +9,17 @@ use std::{
 };
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Illness,
-    Membership, Node, Password, Primaries, Processes, RemoteExt, Replicas, System, Upgrades,
+    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Illness, Layout,
+    Membership, Node, Owners, Password, Primaries, Processes, RemoteExt, Replicas, System,
+    Upgrades,
 };
-use kit::{Complaint, Login, Release, Server, Tls};
+use kit::{Chosen, Complaint, Login, Release, Server, Tls};
 
 use crate::{
     Options, configuration,
     connection::{Access, Guide},
     digest, health,
+    roles::{self, Roles},
     slots::Share,
     software::{PROGRAMS, SOFTWARE},
 };
@@ -35,7 +37,7 @@ pub(crate) const HOME: &str = "/var/lib/schism-redis";
 const LOG: &str = "/var/log/schism-redis.log";
 const PID_FILE: &str = "/run/schism-redis.pid";
 /// The time within which a server must answer.
-const ANSWER: Duration = Duration::from_secs(2);
+pub(crate) const ANSWER: Duration = Duration::from_secs(2);
 
 /// Creates the directory `$1` on a node, with one configuration file for the server and one for the sentinel. Both configurations
 /// come from standard input, separated by `--- sentinel`. When the primary changes, the server and the sentinel each rewrite their
@@ -67,6 +69,13 @@ fi
 exec "$family-server" "$1/redis.conf"
 "#;
 
+/// Runs a sentinel on a node of its own. It keeps its votes in its configuration, so that file is the node's data.
+const WATCH: &str = r#"
+cd "$1" || exit 1
+[ -e data/sentinel.conf ] || { cp sentinel.first data/sentinel.conf && sync data/sentinel.conf data; } || exit 1
+exec "$family-server" "$1/data/sentinel.conf" --sentinel
+"#;
+
 /// Joins running servers into a Redis Cluster. The script reads their password from its standard input.
 const JOIN: &str = r#"
 REDISCLI_AUTH=$(cat) && export REDISCLI_AUTH
@@ -90,7 +99,9 @@ fn by_number(node: Node) -> Node {
 
 /// Redis servers, one on each node.
 pub struct Redis {
+    /// The nodes that have a server.
     pub(crate) nodes: Vec<Node>,
+    pub(crate) chosen: Chosen,
     pub(crate) release: Release,
     options: Options,
     /// The number of replicas of each primary.
@@ -103,13 +114,20 @@ impl Redis {
     /// Returns the system with one server on each of these nodes, and with a new random password. Each primary has `replicas`
     /// replicas. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options, replicas: usize) -> Self {
-        Self::of(Release::usual(&SOFTWARE), nodes, options, replicas)
+        Self::of(
+            Release::usual(&SOFTWARE),
+            nodes,
+            Vec::new(),
+            options,
+            replicas,
+        )
     }
 
-    /// Returns the system like [`new`](Self::new), in this release.
+    /// Returns the system like [`new`](Self::new), in this release, and with further nodes for the `sentinels`.
     pub(crate) fn of(
         release: Release,
         nodes: Vec<Node>,
+        sentinels: Vec<Node>,
         options: &Options,
         replicas: usize,
     ) -> Self {
@@ -122,14 +140,27 @@ impl Redis {
         };
         let at = Server::on_each(&nodes, PORT);
         let guide = Guide::of(options.topology, nodes.len());
+        let mut access = Access::new(at, login, guide);
+        access.sentinels = sentinels.into_iter().map(by_number).collect();
         Self {
-            access: Arc::new(Access::new(at, login, guide)),
+            access: Arc::new(access),
+            chosen: Chosen::default(),
             options: options.clone(),
             nodes,
             release,
             replicas,
             password,
         }
+    }
+
+    /// Returns the servers and the sentinels.
+    fn all(&self) -> Vec<Node> {
+        [&self.nodes[..], &self.access.sentinels].concat()
+    }
+
+    /// Returns whether a node runs only a sentinel.
+    pub(crate) fn is_sentinel(&self, node: &Node) -> bool {
+        self.access.sentinels.iter().any(|it| it.name == node.name)
     }
 
     /// Waits until all servers answer, and then joins them into a Redis Cluster.
@@ -147,7 +178,23 @@ impl Redis {
         let join = join
             .stdin(self.password.reveal())
             .deadline(Duration::from_secs(70));
-        cluster.remote(&self.nodes[0].name).run(&join).map(drop)
+        cluster.remote(&self.nodes[0].name).run(&join)?;
+        let replicas = &self.nodes[self.layout().groups().len()..];
+        cluster.on_all(replicas, |node, remote| remote.run(&self.enter_shard(node)))
+    }
+
+    /// Checks that no move of a slot is half done. Redis leaves such a move to its operator, so this finishes it for the next check.
+    fn finish_moves(&self, cluster: &Cluster) -> Result<(), (Node, Complaint)> {
+        if self.access.guide() != Guide::Cluster {
+            return Ok(());
+        }
+        let rest = self.each(async |node| health::rests(&self.access, node).await);
+        rest.map_err(
+            |(node, why)| match cluster.remote(&node.name).run(&self.fix(&node)) {
+                Ok(_) => (node, why),
+                Err(error) => (node, error.to_string().into()),
+            },
+        )
     }
 
     /// Checks all nodes at the same time, and returns the first error.
@@ -165,7 +212,7 @@ impl Redis {
         within: Duration,
         healthy: impl FnMut() -> Result<(), (Node, Complaint)>,
     ) -> Result<(), Illness> {
-        let runs = || kit::all_run(cluster, self, &self.nodes);
+        let runs = || kit::all_run(cluster, self, &self.all());
         kit::check_health("Redis", LOG, within, healthy, runs)
     }
 }
@@ -207,11 +254,14 @@ impl System for Redis {
     }
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
-        kit::clear(cluster, self, &self.nodes)?;
+        kit::clear(cluster, self, &self.all())?;
         self.release.prepare(cluster)?;
-        cluster.on_all(&self.nodes, |node, remote| {
+        cluster.on_all(&self.all(), |node, remote| {
             let prepare = Command::script(PREPARE, [HOME.to_owned()]).root();
-            let (nodes, guide) = (&self.nodes, self.access.guide());
+            let (nodes, guide) = (
+                (&self.nodes[..], &self.access.sentinels[..]),
+                self.access.guide(),
+            );
             let settings = self.release.settings();
             let text =
                 configuration::text(node, nodes, guide, &self.options, &self.password, settings);
@@ -237,17 +287,41 @@ impl System for Redis {
             self.each(async |node| health::answers(access, node).await)?;
             self.each(async |node| health::remembers(access, node).await)?;
             self.each(async |node| health::follows(access, node).await)?;
-            self.each(look)
+            self.each(look)?;
+            let sentinels = &access.sentinels;
+            let watches =
+                async |node: &Node| health::sentinel(access, node, servers, sentinels.len()).await;
+            for (node, answer) in kit::ask_all(sentinels, ANSWER, watches) {
+                answer.map_err(|why| (node, why.into()))?;
+            }
+            self.finish_moves(cluster)
         })
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
-        kit::clear(cluster, self, &self.nodes)?;
+        kit::clear(cluster, self, &self.all())?;
         self.release.clear(cluster)
     }
 
-    fn client_port(&self, _: &Node) -> u16 {
-        PORT
+    fn client_port(&self, node: &Node) -> u16 {
+        if self.is_sentinel(node) {
+            SENTINEL_PORT
+        } else {
+            PORT
+        }
+    }
+
+    fn layout(&self) -> Layout {
+        match (self.nodes.len(), self.access.sentinels.len()) {
+            (0, _) => self.chosen.get::<Roles>().wanted(),
+            _ if self.access.guide() == Guide::Cluster => roles::shards(&self.nodes, self.replicas),
+            (_, 0) => Layout::default(),
+            (servers, sentinels) => roles::watched(servers, sentinels),
+        }
+    }
+
+    fn owners(&self) -> Option<&dyn Owners> {
+        (self.access.guide() == Guide::Cluster).then_some(self)
     }
 
     fn log_files(&self, _: &Node) -> Vec<String> {
@@ -287,8 +361,9 @@ impl Replicas for Redis {
 }
 
 impl Daemons for Redis {
-    fn daemon(&self, _: &Node) -> Daemon {
-        let run = self.release.script(&format!("{PROGRAMS}{RUN}"), [HOME]);
+    fn daemon(&self, node: &Node) -> Daemon {
+        let run = if self.is_sentinel(node) { WATCH } else { RUN };
+        let run = self.release.script(&format!("{PROGRAMS}{run}"), [HOME]);
         Daemon {
             argv: self.release.daemon(run.argv),
             directory: HOME.to_owned(),
@@ -302,7 +377,10 @@ impl DataFiles for Redis {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![format!("{HOME}/data")]
     }
-    fn configuration(&self, _: &Node) -> Vec<String> {
+    fn configuration(&self, node: &Node) -> Vec<String> {
+        if self.is_sentinel(node) {
+            return vec![format!("{HOME}/data/sentinel.conf")];
+        }
         vec![
             format!("{HOME}/redis.conf"),
             format!("{HOME}/sentinel.conf"),
@@ -318,7 +396,11 @@ impl Primaries for Redis {
             return Ok(cluster.nodes().to_vec());
         }
         let ask = async |node: &Node| self.access.shares(node).await;
-        let named = kit::ask_all(&self.nodes, ANSWER, ask).into_iter();
+        let asked = match &self.access.sentinels[..] {
+            [] => &self.nodes[..],
+            sentinels => sentinels,
+        };
+        let named = kit::ask_all(asked, ANSWER, ask).into_iter();
         let named: Vec<_> = named.filter_map(|(_, shares)| shares.ok()).collect();
         let votes = |node: &Node| {
             let names = |shares: &&Vec<Share>| shares.iter().any(|s| s.primary.0 == node.address);

@@ -8,12 +8,19 @@ use workloads::{ListAppend, Workload as _};
 
 use crate::{RedisClient, errors::strange, stored::numbers};
 
+/// Returns the hash tag of all keys of a workload. In a Redis Cluster, keys with the same tag are on the same server.
+pub(crate) fn tag(workload: &str) -> &'static str {
+    if workload == ListAppend::NAME {
+        "{list}"
+    } else {
+        "{cell}"
+    }
+}
+
 impl Transactions for RedisClient {
     async fn txn(&mut self, steps: &[TxnStep]) -> Result<TxnReturn, CallError> {
         let has_lists = self.workload == ListAppend::NAME;
-        // In a Redis Cluster, the part of a key in braces (the hash tag) decides which server has the key. All keys have the same
-        // hash tag, so they are on the same server.
-        let kind = if has_lists { "{list}" } else { "{cell}" };
+        let kind = tag(self.workload);
         let mut all = pipe();
         all.atomic();
         for step in steps {

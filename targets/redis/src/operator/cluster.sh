@@ -11,6 +11,8 @@ table() {
 known() { all=$(table "$1") && printf '%s\n' "$all" | cut -d' ' -f2; }
 # Succeeds if the node at $1 takes this one for a primary.
 relies_on_me() { table "$1" | awk -v me="$me" '$2 == me && $4 > 0' | grep -q .; }
+# Prints which of the addresses in the list $1 has slots, as far as this server knows.
+primary_among() { table "$me" | awk -v list=" $1 " '$4 > 0 && index(list, " " $2 " ") { print $2; exit }' | grep .; }
 
 # Makes the server at $1 a replica of the server at $2.
 replicate() { id=$(server "$2" CLUSTER MYID) && server "$1" CLUSTER REPLICATE "$id"; }
@@ -29,18 +31,10 @@ takes_over() {
   done
   return 1
 }
-# Makes the server at $1 the primary in place of this server. If it belongs to another shard, the two swap their shards.
+# Makes the replica at $1 the primary in place of this server.
 hand_over() (
-  heir=$1
   is_primary "$me" || fail "this server is not a primary"
-  if is_primary "$heir"; then
-    theirs=$(field "$heir" slave0 | sed 's/^ip=\([^,]*\),.*/\1/' | grep .) || fail "$heir has slots, and no replica to take them"
-    promote "$theirs" "$heir"
-  fi
-  theirs=$(field "$heir" master_host) || fail "$heir does not answer"
-  [ "$theirs" = "$me" ] || await 5 "$heir cannot change its shard" replicate "$heir" "$me"
-  promote "$heir" "$me"
-  [ "$theirs" = "$me" ] || await 5 "this server cannot change its shard" replicate "$me" "$theirs"
+  promote "$1" "$me"
 )
 
 # Makes the nodes at these addresses forget this one.
@@ -53,17 +47,14 @@ forget() {
 }
 # Writes the configuration of a new node.
 configure() { cat redis.first >redis.conf; }
-# Introduces this server to those at these addresses, and makes it a replica of the primary that has the fewest.
+# Introduces this server to those at these addresses, and makes it a replica of the primary of its shard.
 enter() {
   for one; do
     await 10 "the server does not meet $one" server "$me" CLUSTER MEET "$one" "$port"
   done
-  await 20 "the server finds no primary" adopted "$@"
+  await 20 "the server finds no primary" adopted
 }
 adopted() {
-  for one; do
-    id=$(table "$one" | awk '{ replicas[$3]++ } $4 > 0 { owners[$1] } END { for (id in owners) print replicas[id] + 0, id }' | sort -n)
-    [ -z "$id" ] || break
-  done
-  server "$me" CLUSTER REPLICATE "$(printf '%s\n' "$id" | sed -n '1s/.* //p')"
+  primary=$(primary_among "${mates:?}") || return
+  [ "$(field "$me" master_host)" = "$primary" ] || replicate "$me" "$primary"
 }

@@ -1,10 +1,11 @@
-# What all tasks of an operator share. Arguments: HOME ADDRESS FUNCTION ARGUMENT...
+# What all tasks of an operator share. Arguments: HOME ADDRESS MATES SENTINELS FUNCTION ARGUMENT...
 #
-# HOME is the directory of this node's server, and ADDRESS is the node's address. The scripts that follow this one define the
-# functions.
+# HOME is the directory of this node's server, and ADDRESS is the node's address. MATES lists the addresses of all servers with the same
+# keys, and SENTINELS those of the nodes that run only a sentinel. The scripts that follow this one define the functions.
 cd "$1" || exit 1
 me=$2 port=6379
-shift 2
+export mates="$3" sentinels="$4"
+shift 4
 REDISCLI_AUTH=$(sed -n 's/^requirepass //p' redis.first)
 export REDISCLI_AUTH
 

@@ -14,9 +14,9 @@ known() {
 # Succeeds if the node at $1 takes this one for a primary.
 relies_on_me() { names "$1" "$me"; }
 
-# Succeeds if this node's sentinel would promote the replica at $1 and no other.
+# Succeeds if the sentinel at `$guide` would promote the replica at $1 and no other.
 prefers() {
-  [ "$(sentinel "$me" REPLICAS | awk 'name == "ip" { ip = $0 } name == "slave-priority" && $0 == 1 { print ip } { name = $0 }')" = "$1" ]
+  [ "$(sentinel "$guide" REPLICAS | awk 'name == "ip" { ip = $0 } name == "slave-priority" && $0 == 1 { print ip } { name = $0 }')" = "$1" ]
 }
 failed_over() { [ "$(field "$me" master_failover_state)" = no-failover ]; }
 # Makes the replica at $1 the primary in place of this server.
@@ -26,13 +26,16 @@ failed_over() { [ "$(field "$me" master_failover_state)" = no-failover ]; }
 # chooses by priority, which it reads every ten seconds.
 hand_over() (
   heir=$1
+  for guide in ${sentinels:-$me}; do
+    if sentinel "$guide" CKQUORUM >/dev/null; then break; fi
+  done
   follows "$heir" "$me" || fail "$heir does not replicate from this server"
   priority=$(server "$heir" CONFIG GET replica-priority | tail -n 1 | grep .) || fail "$heir does not answer"
   trap 'server "$heir" CONFIG SET replica-priority "$priority" && server "$heir" CONFIG REWRITE' EXIT
   server "$heir" CONFIG SET replica-priority 1 || fail "$heir does not answer"
   await 15 "the sentinel does not prefer $heir" prefers "$heir"
   # SENTINEL FAILOVER asks no other sentinel, so it could overrule a failover by the majority.
-  sentinel "$me" CKQUORUM || fail "the sentinel does not reach a majority"
+  sentinel "$guide" CKQUORUM || fail "the sentinel does not reach a majority"
   server "$me" FAILOVER TO "$heir" "$port" TIMEOUT 2000 || fail "the server refuses to hand over"
   if ! (await 5 "$heir does not take over" failed_over); then
     # Writes stay blocked for as long as the server waits.
@@ -43,15 +46,18 @@ hand_over() (
   # Clients must ask for the primary again, as after a failover by the sentinels.
   server "$me" CLIENT KILL TYPE normal
   server "$me" CONFIG REWRITE
-  await 10 "the sentinel does not begin a failover" sentinel "$me" FAILOVER
-  await 10 "the sentinel does not name $heir" names "$me" "$heir"
+  await 10 "the sentinel does not begin a failover" sentinel "$guide" FAILOVER
+  await 10 "the sentinel does not name $heir" names "$guide" "$heir"
 )
 
-# Sets `$primary` if the nodes at these addresses all agree on one of them, and the rest replicate from it.
+# Sets `$primary` if all sentinels agree on one of the servers at these addresses, and the rest replicate from it.
 settled() {
-  primary=$(named "$1") && is_primary "$primary" || return
-  for one; do
+  asked=${sentinels:-$*}
+  primary=$(named "${asked%% *}") && is_primary "$primary" || return
+  for one in $asked; do
     [ "$(sentinel "$one" MASTER | sed -n '/^flags$/{n;p;}')" = master ] && names "$one" "$primary" || return
+  done
+  for one; do
     [ "$one" = "$primary" ] || follows "$one" "$primary" || return
   done
 }
@@ -59,7 +65,7 @@ settled() {
 # the primary. It would never find one that does not.
 forget() {
   settled "$@" || return
-  for one; do
+  for one in ${sentinels:-$*}; do
     if known "$one" | grep -qxF "$me"; then sentinel "$one" RESET; fi
   done
 }

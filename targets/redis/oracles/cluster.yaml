@@ -1,0 +1,9 @@
+nodes: 6
+run: [redis, --workload, counter, --set, target.topology=cluster]
+needs: [redis-server, redis-sentinel, redis-cli]
+install: |
+  apt-get install -y -qq --no-install-recommends redis-server redis-sentinel redis-tools
+garbage: |
+  REDISCLI_AUTH=$(sed -n 's/^requirepass //p' /var/lib/schism-redis/redis.conf | tr -d '"')
+  export REDISCLI_AUTH
+  redis-cli -c -h "$ADDRESS" SET schism:counter:0 4x2
