@@ -53,7 +53,7 @@ impl Kafka {
     ) -> Command {
         let asked = Vec::from_iter(asked.iter().map(|node| kit::host_port(&node.address, PORT)));
         let id = configuration::number(&self.nodes, about).to_string();
-        let factor = self.options.replicas_on(self.nodes.len()).0.to_string();
+        let factor = self.options.replicas_on(self.brokers().len()).0.to_string();
         let fixed = [HOME, task, &asked.join(","), &id, &factor];
         let command = self
             .java
@@ -64,6 +64,10 @@ impl Kafka {
     /// Returns the command for a task that begins at the node's own broker.
     fn own_task(&self, task: &str, node: &Node) -> Command {
         self.task(TASK, task, node, std::slice::from_ref(node), &[])
+    }
+
+    fn is_broker(&self, node: &Node) -> bool {
+        !self.controllers().contains(node)
     }
 
     /// Returns whether an upgrade that has no way back can be finalized. Before the start, says whether that may come to be.
@@ -85,14 +89,18 @@ impl Administration for Kafka {
     }
 
     fn move_leader(&self, from: &Node, to: &Node) -> Option<Command> {
-        Some(self.task(TASK, "lead", to, &[from.clone(), to.clone()], &[]))
+        (self.is_broker(from) && self.is_broker(to))
+            .then(|| self.task(TASK, "lead", to, &[from.clone(), to.clone()], &[]))
     }
 
     fn leads(&self, node: &Node) -> Option<Command> {
-        Some(self.own_task("leads", node))
+        self.is_broker(node).then(|| self.own_task("leads", node))
     }
 
     fn chores(&self, node: &Node) -> Vec<Chore> {
+        if !self.is_broker(node) {
+            return Vec::new();
+        }
         let chore = |name: &str, look: Command| Chore {
             name: name.to_owned(),
             run: self.own_task(name, node),
@@ -119,8 +127,12 @@ impl Administration for Kafka {
     }
 }
 
-/// Only the broker leaves. The node stays a voter among the controllers, whose quorum is static, and so it keeps its metadata log.
+/// Only a broker leaves. A controller on its node stays a voter, because their quorum is static, and so it keeps its metadata log.
 impl Membership for Kafka {
+    fn can_leave(&self, member: &Node) -> bool {
+        self.is_broker(member)
+    }
+
     fn remove(&self, member: &Node, others: &[Node]) -> Command {
         let kill = line(self.kill(member));
         let stop = self.terminate(member).map(line);

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use control::Node;
 
-use crate::{Options, PORT};
+use crate::{Options, PORT, roles};
 
 /// The port at which the servers elect a controller. The controller decides which server leads each partition.
-const CONTROLLERS: u16 = 9093;
+pub(crate) const CONTROLLERS: u16 = 9093;
 
 /// The settings that are the same on all nodes. The internal topics have few partitions, because each partition costs files and
 /// time. The timeouts are shorter than Kafka's defaults:
@@ -21,7 +21,6 @@ const CONTROLLERS: u16 = 9093;
 /// Messages never expire, because a wrong clock would otherwise delete them. A server that starts while it is cut off waits for
 /// the controller for a day. By default, it would end after a minute.
 const SHARED: &str = "\
-process.roles=broker,controller
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=PLAINTEXT
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
@@ -84,13 +83,28 @@ pub(crate) fn text(
             host(&other.address)
         )
     };
-    let voters: Vec<String> = all.iter().map(voter).collect();
-    let (replicas, in_sync) = options.replicas_on(all.len());
+    let (brokers, controllers) = roles::split(all);
+    let voters = if controllers.is_empty() {
+        all
+    } else {
+        controllers
+    };
+    let voters: Vec<String> = voters.iter().map(voter).collect();
+    let (replicas, in_sync) = options.replicas_on(brokers.len());
     let (number, host) = (number(all, node), host(&node.address));
+    let (serves, votes) = (
+        format!("PLAINTEXT://{host}:{PORT}"),
+        format!("CONTROLLER://{host}:{CONTROLLERS}"),
+    );
+    let role = match controllers {
+        [] => {
+            format!("broker,controller\nlisteners={serves},{votes}\nadvertised.listeners={serves}")
+        }
+        _ if controllers.contains(node) => format!("controller\nlisteners={votes}"),
+        _ => format!("broker\nlisteners={serves}\nadvertised.listeners={serves}"),
+    };
     let mut text = format!(
-        "node.id={number}\ncontroller.quorum.voters={}\n\
-         listeners=PLAINTEXT://{host}:{PORT},CONTROLLER://{host}:{CONTROLLERS}\n\
-         advertised.listeners=PLAINTEXT://{host}:{PORT}\nlog.dirs={data}\n{SHARED}",
+        "node.id={number}\ncontroller.quorum.voters={}\nprocess.roles={role}\nlog.dirs={data}\n{SHARED}",
         voters.join(",")
     );
     for topics in [
@@ -103,7 +117,7 @@ pub(crate) fn text(
     }
     // The internal topics for transactions and for share groups (Kafka's queues) keep schism's default minimum of in-sync replicas,
     // even if the user chose another minimum for the run's topics.
-    let (_, safe) = Options::default().replicas_on(all.len());
+    let (_, safe) = Options::default().replicas_on(brokers.len());
     text.push_str(&format!(
         "min.insync.replicas={in_sync}\ntransaction.state.log.min.isr={safe}\nshare.coordinator.state.topic.min.isr={safe}\n"
     ));
@@ -120,6 +134,24 @@ mod tests {
     use super::*;
 
     #[test]
+    fn separate_controllers_are_the_only_voters_and_have_no_replicas() {
+        let all = Vec::from_iter(
+            roles::layout(2, 1)
+                .nodes()
+                .iter()
+                .map(|it| Node::new(it, it)),
+        );
+        for (node, role) in all.iter().zip(["broker", "broker", "controller"]) {
+            let text = text(node, &all, &Options::default(), "/data", &BTreeMap::new());
+            assert!(
+                text.contains(&format!("voters=3@controller:9093\nprocess.roles={role}\n")),
+                "{text}"
+            );
+            assert!(text.contains("default.replication.factor=2\n"));
+        }
+    }
+
+    #[test]
     fn servers_know_all_voters_and_have_numbers_of_their_own() {
         let node = |n| Node::new(format!("n{n}"), format!("10.77.0.{n}"));
         let all: Vec<Node> = (1..=3).map(node).collect();
@@ -132,6 +164,7 @@ mod tests {
         );
         for line in [
             "node.id=2",
+            "process.roles=broker,controller",
             "controller.quorum.voters=1@10.77.0.1:9093,2@10.77.0.2:9093,3@10.77.0.3:9093",
             "advertised.listeners=PLAINTEXT://10.77.0.2:9092",
             "default.replication.factor=3",

@@ -9,8 +9,14 @@ use kit::{
 use workloads::{Consumers, Logs, Queues, Sets, UniqueIds};
 
 use crate::{
-    Acks, Isolation, Kafka, Mechanism, Options, attached::RunningServers, caveats, client::Clients,
-    connection::Access, jars::SOFTWARE, settings::Settings,
+    Acks, Isolation, Kafka, Mechanism, Options,
+    attached::RunningServers,
+    caveats,
+    client::Clients,
+    connection::Access,
+    jars::SOFTWARE,
+    roles::{self, Roles},
+    settings::Settings,
 };
 
 /// The prefix of all topic names on servers that schism started.
@@ -57,6 +63,8 @@ impl kit::Product for Product {
         ),
     ];
 
+    const MORE_OPTIONS: Option<kit::MoreOptions> = Some(Roles::OPTIONS);
+
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const ATTACHES: bool = true;
@@ -100,19 +108,21 @@ impl kit::Product for Product {
         if options.mechanism != Mechanism::default() {
             return Err("mechanism: servers that schism starts need no login".to_owned());
         }
+        let brokers = roles::split(&nodes).0.len();
         let clients = |access| Clients {
             access,
-            servers: Some(nodes.len()),
+            servers: Some(brokers),
             space: SPACE.into(),
             options: options.clone(),
             made: Arc::default(),
             producers: Arc::default(),
         };
         let settings = Settings::of(&options, release.settings());
-        let kafka = Kafka::of(nodes.clone(), &options, release);
+        let kafka = Kafka::of(nodes, &options, release);
         let clients = clients(Arc::clone(&kafka.access));
-        let caveats = caveats::of(&options, &settings, &["*"], nodes.len());
-        Ok(serving(kafka, clients, caveats))
+        let caveats = caveats::of(&options, &settings, &["*"], brokers);
+        let chosen = kafka.chosen.clone();
+        Ok(serving(kafka, clients, caveats).choosing(&chosen))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {

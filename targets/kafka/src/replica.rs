@@ -21,7 +21,7 @@ const PAGE: i32 = 1 << 20;
 /// Returns a digest of each of these topics that the server on a node has a replica of.
 pub(crate) fn digests(node: &Node, topics: &[&str]) -> Vec<Digest> {
     let mut digests = Vec::new();
-    let Some(mut stream) = connect(node) else {
+    let Some(mut stream) = connect(node, PORT) else {
         return digests;
     };
     for topic in topics {
@@ -44,15 +44,15 @@ pub(crate) fn digests(node: &Node, topics: &[&str]) -> Vec<Digest> {
     digests
 }
 
-fn connect(node: &Node) -> Option<TcpStream> {
-    let address = (&node.address[..], PORT).to_socket_addrs().ok()?.next()?;
+pub(crate) fn connect(node: &Node, port: u16) -> Option<TcpStream> {
+    let address = (&node.address[..], port).to_socket_addrs().ok()?.next()?;
     let stream = TcpStream::connect_timeout(&address, ANSWER).ok()?;
     stream.set_read_timeout(Some(ANSWER)).ok()?;
     Some(stream)
 }
 
 /// Sends a request, and returns the answer.
-fn exchange(stream: &mut TcpStream, request: &[u8]) -> Option<Vec<u8>> {
+pub(crate) fn exchange(stream: &mut TcpStream, request: &[u8]) -> Option<Vec<u8>> {
     let framed = [&(request.len() as u32).to_be_bytes(), request].concat();
     stream.write_all(&framed).ok()?;
     let mut size = [0; 4];
@@ -149,7 +149,7 @@ fn batch<'a>(batches: &mut &'a [u8]) -> Option<(&'a [u8], i64)> {
     Some((batch, first.checked_add(i64::from(last) + 1)?))
 }
 
-fn take<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
+pub(crate) fn take<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
     bytes.split_off(..N)?.try_into().ok()
 }
 

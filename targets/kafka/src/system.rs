@@ -1,5 +1,5 @@
-//! Runs a Kafka cluster, with one server on each node. Every server stores messages. The servers also elect one of themselves as
-//! the controller, which chooses the leader of each partition.
+//! Runs a Kafka cluster, with one server on each node. Brokers store messages. Controllers elect one of themselves, which chooses the
+//! leader of each partition. By default, every server is both.
 
 use std::{
     sync::{
@@ -10,10 +10,12 @@ use std::{
 };
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Membership, Node,
+    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Layout, Membership, Node,
     Primaries, Processes, RemoteExt as _, System, Upgrades,
 };
-use kit::{Deployment, Digest, Excuse, Excused, JavaServer, Login, Release, Replicas, Server};
+use kit::{
+    Chosen, Deployment, Digest, Excuse, Excused, JavaServer, Login, Release, Replicas, Server,
+};
 
 use crate::{
     Mechanism, Options,
@@ -22,7 +24,9 @@ use crate::{
     connection::Access,
     health::View,
     jars::{JARS, SOFTWARE},
+    quorum::{self, Standing},
     replica,
+    roles::{self, Roles},
 };
 
 /// The port at which servers serve clients.
@@ -79,6 +83,7 @@ const CLUSTER: &str = "c2NoaXNtLXRhcmdldC0wMQ";
 /// Kafka servers, one on each node.
 pub struct Kafka {
     pub(crate) nodes: Vec<Node>,
+    pub(crate) chosen: Chosen,
     pub(crate) options: Options,
     pub(crate) release: Release,
     pub(crate) java: JavaServer,
@@ -108,6 +113,7 @@ impl Kafka {
             access: Arc::new(access),
             java: JARS.or_release(&release),
             release,
+            chosen: Chosen::default(),
             started: AtomicBool::new(false),
             options: options.clone(),
             nodes,
@@ -118,21 +124,48 @@ impl Kafka {
         format!("{HOME}/data")
     }
 
-    /// Returns the state of the cluster, as each node reports it.
+    pub(crate) fn brokers(&self) -> &[Node] {
+        roles::split(&self.nodes).0
+    }
+
+    /// Returns the nodes that are only controllers.
+    pub(crate) fn controllers(&self) -> &[Node] {
+        roles::split(&self.nodes).1
+    }
+
+    /// Checks that those nodes answer, that one of them leads, and that the others have what it has committed.
+    fn has_quorum(&self) -> Result<(), (Node, String)> {
+        let all = self.controllers();
+        let mut ill = all.first().map(|it| (it, "the controllers have no leader"));
+        for node in all {
+            let said = quorum::ask(node)
+                .ok_or_else(|| (node.clone(), "the controller does not answer".to_owned()))?;
+            if let Standing::Leads(behind) = said {
+                let late = all
+                    .iter()
+                    .find(|it| behind.iter().any(|id| self.has_id(it, *id)));
+                ill = late.map(|it| (it, "its metadata log is behind"));
+            }
+        }
+        ill.map_or(Ok(()), |(node, why)| Err((node.clone(), why.to_owned())))
+    }
+
+    /// Returns the state of the cluster, as each broker reports it.
     fn views(&self) -> Vec<(Node, Result<View, String>)> {
         let look = async |node: &Node| View::of(&self.access.open(node).await?).await;
-        kit::ask_all(&self.nodes, TOLD, look)
+        kit::ask_all(self.brokers(), TOLD, look)
     }
 
     /// Checks the cluster, as each node reports it. An error has the node at fault, and the reason. A node that does not answer
     /// is blamed first, because its absence explains what the others report.
     fn healthy(&self) -> Result<(), (Node, String)> {
+        self.has_quorum()?;
         let mut views = Vec::new();
         for (node, view) in self.views() {
             views.push((view.map_err(|why| (node.clone(), why))?, node));
         }
         views.iter().try_for_each(|(view, witness)| {
-            view.check(self.nodes.len()).map_err(|(id, why)| {
+            view.check(views.len()).map_err(|(id, why)| {
                 let node = self.nodes.iter().find(|node| self.has_id(node, id));
                 (
                     node.unwrap_or(witness).clone(),
@@ -186,6 +219,14 @@ impl System for Kafka {
         kit::await_all_healthy("Kafka", LOG, within, || self.healthy(), runs)
     }
 
+    fn layout(&self) -> Layout {
+        match roles::split(&self.nodes) {
+            ([], _) => self.chosen.get::<Roles>().wanted(),
+            (_, []) => Layout::default(),
+            (brokers, controllers) => roles::layout(brokers.len(), controllers.len()),
+        }
+    }
+
     fn replicas(&self) -> Option<&dyn Replicas> {
         Some(self)
     }
@@ -214,7 +255,7 @@ impl Replicas for Kafka {
         let view = self.views().into_iter().find_map(|(_, view)| view.ok());
         let topics: Vec<&str> = view.iter().flat_map(View::topics).collect();
         let each = self
-            .nodes
+            .brokers()
             .iter()
             .flat_map(|node| replica::digests(node, &topics));
         Ok(each.collect())
@@ -246,12 +287,18 @@ impl DataFiles for Kafka {
 
 impl Primaries for Kafka {
     /// Returns the server that leads the most partitions. The reports of all servers are added up, because a single report may be
-    /// stale: a server that is cut off does not learn that its partitions have new leaders.
-    fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
+    /// stale: a server that is cut off does not learn that its partitions have new leaders. If controllers have nodes of their own, also
+    /// returns the active one.
+    fn primaries(&self, cluster: &Cluster) -> Result<Vec<Node>, Error> {
         let views = self.views().into_iter();
         let seen = views.filter_map(|(_, view)| Some(view.ok()?.leaders()));
         let leaders: Vec<i32> = seen.flatten().collect();
         let is = |leader: &i32, node: &Node| self.has_id(node, *leader);
-        Ok(kit::most_named(&self.nodes, &leaders, is))
+        let mut found = kit::most_named(&self.nodes, &leaders, is);
+        let active = cluster.on_each(self.controllers(), |node, _| {
+            Ok(matches!(quorum::ask(node), Some(Standing::Leads(_))).then(|| node.clone()))
+        });
+        found.extend(active.into_iter().flatten().flatten());
+        Ok(found)
     }
 }
