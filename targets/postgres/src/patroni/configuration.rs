@@ -10,15 +10,16 @@ pub(super) const ETCD: u16 = 2379;
 /// The port at which the members of Patroni ask each other for their state.
 pub(super) const REST: u16 = 8008;
 
-/// Returns the configuration of a node as JSON, which is also valid YAML.
+/// Returns the configuration of a node as JSON, which is also valid YAML. `all` are the servers, and `stores` run etcd.
 pub(super) fn text(
     node: &Node,
     all: &[Node],
+    stores: &[Node],
     replication: Replication,
     password: &Password,
 ) -> String {
     let (password, address) = (password.reveal(), &node.address);
-    let stores: Vec<String> = all
+    let stores: Vec<String> = stores
         .iter()
         .map(|n| format!("{}:{ETCD}", n.address))
         .collect();
@@ -91,7 +92,7 @@ mod tests {
         let node = |n| Node::new(format!("n{n}"), format!("10.77.0.{n}"));
         let all: Vec<Node> = (1..=3).map(node).collect();
         let said = |replication| {
-            let text = text(&all[0], &all, replication, &Password::new("sesame"));
+            let text = text(&all[0], &all, &all, replication, &Password::new("sesame"));
             let all: Value = serde_json::from_str(&text).expect("JSON");
             all["bootstrap"]["dcs"]["synchronous_node_count"].clone()
         };

@@ -9,7 +9,11 @@ use kit::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{Isolation, Replication, Writes, caveats, patroni::Patroni, product};
+use crate::{
+    Isolation, Replication, Writes, caveats,
+    patroni::{Patroni, store},
+    product,
+};
 
 /// The target for PostgreSQL under Patroni.
 #[derive(Debug)]
@@ -72,12 +76,19 @@ impl kit::Product for Product {
         ),
     ];
 
-    fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
-        if matches!(nodes.len(), 1 | 2) {
+    const MORE_OPTIONS: Option<kit::MoreOptions> = Some(store::Roles::OPTIONS);
+
+    fn service(options: Options, mut nodes: Vec<Node>) -> Result<Service, String> {
+        let stores = store::take_from(&mut nodes);
+        if nodes.len() == 1 && !stores.is_empty() {
+            return Err("servers: Patroni needs at least two to fail over".to_owned());
+        }
+        if matches!(nodes.len(), 1 | 2) && stores.is_empty() {
             return Err("Patroni needs at least three nodes to fail over: use --lab 3".to_owned());
         }
-        let patroni = Patroni::new(nodes, options.replication)?;
-        let access = Arc::clone(&patroni.access);
+        let mut patroni = Patroni::new(nodes, options.replication)?;
+        patroni.stores = stores;
+        let (access, chosen) = (Arc::clone(&patroni.access), patroni.chosen.clone());
         let watchdog = watchdog();
         // Patroni may restart or replace a primary after any kind of fault.
         let known = match options.replication {
@@ -94,7 +105,8 @@ impl kit::Product for Product {
             &options.of_clients(),
             product::SPACE,
             known,
-        ))
+        )
+        .choosing(&chosen))
     }
 
     const ATTACHES: bool = true;

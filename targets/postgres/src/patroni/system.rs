@@ -1,15 +1,18 @@
 //! Runs a PostgreSQL cluster that Patroni manages. Each node runs Patroni, PostgreSQL and a member of etcd. These processes are
-//! killed together, and start again together.
+//! killed together, and start again together. The members of etcd can also have nodes of their own.
 
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
-    RemoteExt, Replicas, System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Layout, Node, Password, Primaries,
+    Processes, RemoteExt, Replicas, System,
 };
-use kit::{Login, Release, Server, Tls};
+use kit::{Chosen, Login, Release, Server, Tls};
 
-use super::configuration::{self, ETCD, REST};
+use super::{
+    configuration::{self, ETCD, REST},
+    store,
+};
 use crate::{
     PORT, Replication,
     connection::Access,
@@ -37,6 +40,7 @@ chmod 700 "$1/data"
 "#;
 
 /// A script that runs Patroni and a member of etcd. $1 is the directory of the node, and the other arguments are passed to etcd.
+/// Without any, etcd does not run.
 ///
 /// Patroni detaches the PostgreSQL server that it starts, so schism would not find the server among Patroni's children. To avoid
 /// this, Patroni runs as PID 1 of a new PID namespace: PID 1 becomes the parent of all detached processes. Patroni is designed to
@@ -50,7 +54,7 @@ export home bin user
 rm -f "$home"/.s.PGSQL.*.lock
 unshare --pid --fork --kill-child --mount-proc --propagation slave sh -c '
   group=$(id -g "$user")
-  while :; do
+  while [ $# -gt 0 ]; do
     setpriv --reuid "$user" --regid "$group" --init-groups etcd "$@"
     sleep 1
   done >>"$home/etcd.log" 2>&1 &
@@ -92,6 +96,9 @@ fn script(text: &str, args: impl IntoIterator<Item = String>) -> Command {
 /// PostgreSQL with Patroni and etcd, one of each on every node.
 pub struct Patroni {
     nodes: Vec<Node>,
+    /// Further nodes, which run etcd in place of the servers.
+    pub(super) stores: Vec<Node>,
+    pub(super) chosen: Chosen,
     replication: Replication,
     password: Password,
     pub(super) access: Arc<Access>,
@@ -116,14 +123,32 @@ impl Patroni {
                 space: SPACE.to_owned(),
             },
             access,
+            stores: Vec::new(),
+            chosen: Chosen::default(),
             nodes,
             replication,
             password,
         })
     }
 
+    fn all(&self) -> Vec<Node> {
+        [&self.nodes[..], &self.stores].concat()
+    }
+
+    /// Returns the nodes that run etcd.
+    fn voters(&self) -> &[Node] {
+        if self.stores.is_empty() {
+            &self.nodes
+        } else {
+            &self.stores
+        }
+    }
+
     /// Checks that all nodes follow one primary, and that the primary has enough synchronous standbys to acknowledge a commit.
     fn healthy(&self, cluster: &Cluster) -> Result<(), Unhealthy> {
+        for (node, answer) in store::leading(&self.stores) {
+            answer.map_err(|why| (node, why))?;
+        }
         let leader = health::whole(system::positions(&self.access, &self.nodes))?;
         let waited = self.replication.standbys(self.nodes.len());
         match system::synchronous(&self.access, &leader) {
@@ -156,7 +181,10 @@ impl System for Patroni {
         let server = software::install(&Release::usual(&SOFTWARE));
         let store = kit::install("etcd", "etcd", &["etcd-server"]);
         let patroni = kit::install("Patroni", "patroni", &["patroni"]);
-        cluster.on_all(cluster.nodes(), |_, remote| {
+        cluster.on_all(cluster.nodes(), |node, remote| {
+            if self.stores.contains(node) {
+                return remote.run(&store).map(drop);
+            }
             [&server, &store, &patroni]
                 .into_iter()
                 .try_for_each(|install| remote.run(install).map(drop))
@@ -164,9 +192,19 @@ impl System for Patroni {
     }
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
-        kit::clear(cluster, self, &self.nodes)?;
+        kit::clear(cluster, self, &self.all())?;
+        cluster.on_all(&self.stores, |node, remote| {
+            remote.run(&Command::script(r#"mkdir -p "$1/etcd""#, [HOME]).root())?;
+            remote.run(&Processes::start(self, node))
+        })?;
         cluster.on_all(&self.nodes, |node, remote| {
-            let text = configuration::text(node, &self.nodes, self.replication, &self.password);
+            let text = configuration::text(
+                node,
+                &self.nodes,
+                self.voters(),
+                self.replication,
+                &self.password,
+            );
             let prepare = script(&format!("{PREPARE}{COUNT_STARVED}"), [HOME.to_owned()]);
             remote.run(&prepare.stdin(text))?;
             remote.run(&Processes::start(self, node))
@@ -175,16 +213,28 @@ impl System for Patroni {
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let healthy = || self.healthy(cluster);
-        let runs = || kit::all_run(cluster, self, &self.nodes);
+        let runs = || kit::all_run(cluster, self, &self.all());
         kit::await_all_healthy("Patroni", LOG, within, healthy, runs)
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
-        kit::clear(cluster, self, &self.nodes)
+        kit::clear(cluster, self, &self.all())
     }
 
-    fn client_port(&self, _: &Node) -> u16 {
-        PORT
+    fn client_port(&self, node: &Node) -> u16 {
+        if self.stores.contains(node) {
+            ETCD
+        } else {
+            PORT
+        }
+    }
+
+    fn layout(&self) -> Layout {
+        match (self.nodes.len(), self.stores.len()) {
+            (0, _) => self.chosen.get::<store::Roles>().wanted(),
+            (_, 0) => Layout::default(),
+            (servers, members) => store::layout(servers, members),
+        }
     }
 
     fn processes(&self) -> Option<&dyn Processes> {
@@ -204,7 +254,8 @@ impl System for Patroni {
     }
 
     fn log_files(&self, _: &Node) -> Vec<String> {
-        vec![LOG.to_owned(), format!("{HOME}/etcd.log")]
+        let beside = self.stores.is_empty().then(|| format!("{HOME}/etcd.log"));
+        [LOG.to_owned()].into_iter().chain(beside).collect()
     }
 }
 
@@ -212,7 +263,7 @@ impl Daemons for Patroni {
     fn daemon(&self, node: &Node) -> Daemon {
         let at = |address: &str, port: u16| format!("http://{address}:{port}");
         let members: Vec<String> = self
-            .nodes
+            .voters()
             .iter()
             .map(|n| format!("{}={}", n.name, at(&n.address, PEERS)))
             .collect();
@@ -230,22 +281,34 @@ impl Daemons for Patroni {
         let store = store
             .into_iter()
             .flat_map(|(option, value)| [option.to_owned(), value.clone()]);
+        let argv = match &self.stores[..] {
+            [] => script(RUN, [HOME.to_owned()].into_iter().chain(store)).argv,
+            stores if stores.contains(node) => {
+                ["etcd".to_owned()].into_iter().chain(store).collect()
+            }
+            _ => script(RUN, [HOME.to_owned()]).argv,
+        };
         Daemon {
-            argv: script(RUN, [HOME.to_owned()].into_iter().chain(store)).argv,
+            argv,
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
         }
     }
 
-    fn replaced(&self, _: &Node) -> Option<Command> {
-        Some(health::replaced(HOME, LOG))
+    fn replaced(&self, node: &Node) -> Option<Command> {
+        (!self.stores.contains(node)).then(|| health::replaced(HOME, LOG))
     }
 }
 
 impl DataFiles for Patroni {
-    fn directories(&self, _: &Node) -> Vec<String> {
-        vec![format!("{HOME}/data"), format!("{HOME}/etcd")]
+    fn directories(&self, node: &Node) -> Vec<String> {
+        let (data, etcd) = (format!("{HOME}/data"), format!("{HOME}/etcd"));
+        match &self.stores[..] {
+            [] => vec![data, etcd],
+            stores if stores.contains(node) => vec![etcd],
+            _ => vec![data],
+        }
     }
     fn configuration(&self, _: &Node) -> Vec<String> {
         vec![format!("{HOME}/patroni.yaml")]
@@ -254,7 +317,10 @@ impl DataFiles for Patroni {
 
 impl Primaries for Patroni {
     fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
-        Ok(system::leaders(&self.access, &self.nodes))
+        let mut leaders = system::leaders(&self.access, &self.nodes);
+        let stores = store::leading(&self.stores).into_iter();
+        leaders.extend(stores.filter(|it| it.1 == Ok(true)).map(|it| it.0));
+        Ok(leaders)
     }
 }
 
