@@ -225,6 +225,7 @@ fn router(server: Arc<Server>) -> Router {
         .route("/admin/agrees", post(agrees))
         .route("/admin/summary", post(summary))
         .route("/admin/calls", post(calls))
+        .route("/admin/location", post(location))
         .route("/admin/dropped", post(dropped))
         .route("/admin/clock", post(clock))
         .layer(DefaultBodyLimit::max(64 << 20))
@@ -428,6 +429,15 @@ async fn summary(State(server): State<Arc<Server>>) -> Result<Response, Answer> 
 async fn calls(State(server): State<Arc<Server>>) -> Result<Response, Answer> {
     match &server.store {
         Store::Sharded(store) => Ok(Json(store.calls_here()).into_response()),
+        _ => Err(other_mode()),
+    }
+}
+
+/// Returns where the sharded store has a key, as far as this node knows.
+async fn location(State(server): State<Arc<Server>>, body: Bytes) -> Result<Response, Answer> {
+    let key: String = parse(&body)?;
+    match &server.store {
+        Store::Sharded(store) => Ok(Json(store.location(&key)).into_response()),
         _ => Err(other_mode()),
     }
 }

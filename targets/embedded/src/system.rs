@@ -13,8 +13,8 @@ use std::{
 };
 
 use control::{
-    Clocks, Cluster, Command, Digest, Error, Measure, Net, Node, Peer, Primaries, Processes,
-    Replicas, Slow, System,
+    Clocks, Cluster, Command, Digest, Error, Group, Measure, Net, Node, Owners, Peer, Primaries,
+    Processes, Replicas, Slow, System,
 };
 use serde::de::DeserializeOwned;
 
@@ -24,7 +24,7 @@ use crate::{
     links::{CLIENTS, Links},
     peers::{Peers, Reply},
     process::Identity,
-    sharded::distribution,
+    sharded::{Location, distribution},
     state::Summary,
 };
 
@@ -161,11 +161,20 @@ impl Embedded {
         &self,
         question: &'static str,
     ) -> Vec<Option<T>> {
+        self.ask_each_about(question, None)
+    }
+    /// Asks like [`ask_each`](Self::ask_each), perhaps about a key.
+    fn ask_each_about<T: DeserializeOwned + Send + 'static>(
+        &self,
+        question: &'static str,
+        key: Option<&str>,
+    ) -> Vec<Option<T>> {
         let ask = |me: usize| {
             let links = Links::new(&node_dir(&self.dir, &self.nodes[me].name));
             let peers = Peers::new(self.layout.clone(), me, Arc::new(links));
+            let key = key.map(str::to_owned);
             async move {
-                match peers.call(me, question, &(), Duration::from_secs(1)).await {
+                match peers.call(me, question, &key, Duration::from_secs(1)).await {
                     Ok(Reply { status: 200, body }) => serde_json::from_slice(&body).ok(),
                     _ => None,
                 }
@@ -329,6 +338,19 @@ impl System for Embedded {
             Mode::Quorum { .. } | Mode::MultiPrimary | Mode::Sharded { .. } => None,
         }
     }
+    /// In the sharded mode, each node is a shard without copies.
+    fn layout(&self) -> control::Layout {
+        let Mode::Sharded { .. } = self.layout.mode else {
+            return control::Layout::default();
+        };
+        let shard = |(node, number): (&Node, usize)| {
+            Group::new("shard", &format!("shard{number}"), vec![node.name.clone()]).without_leader()
+        };
+        self.nodes.iter().zip(1..).map(shard).collect()
+    }
+    fn owners(&self) -> Option<&dyn Owners> {
+        matches!(self.layout.mode, Mode::Sharded { .. }).then_some(self)
+    }
     /// Returns the means to compare the nodes, but only in the modes with a replicated log. The other modes have a single copy of
     /// each key, or no position at which their copies must agree.
     fn replicas(&self) -> Option<&dyn Replicas> {
@@ -400,6 +422,17 @@ impl Primaries for Embedded {
         let leaders = self.nodes.iter().zip(each);
         let leaders = leaders.filter(|(_, leads)| *leads == Some(true));
         Ok(leaders.map(|(node, _)| node.clone()).collect())
+    }
+}
+
+impl Owners for Embedded {
+    /// Returns the latest location that any node knows.
+    fn owners(&self, _: &Cluster, _: &str, key: &str) -> Result<Vec<String>, Error> {
+        let each = self.ask_each_about::<Location>("/admin/location", Some(key));
+        let latest = each.into_iter().flatten().max();
+        Ok(Vec::from_iter(
+            latest.map(|it| self.nodes[it.node].name.clone()),
+        ))
     }
 }
 

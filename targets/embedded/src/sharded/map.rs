@@ -31,7 +31,7 @@ pub(crate) struct Location {
     /// The number of moves that brought the slot to this location. Of two locations, the one with more moves is the later one.
     pub(super) moves: u64,
     /// The index of the node that has the slot.
-    pub(super) node: usize,
+    pub(crate) node: usize,
 }
 
 /// What one node knows about the locations of keys.

@@ -17,7 +17,6 @@ use std::{io, path::Path, sync::Arc, time::Duration};
 use history::Key;
 use tokio::time::{Instant, sleep};
 
-pub(crate) use self::load::distribution;
 use self::{
     coordinator::{Ended, Parts},
     decisions::{Decisions, Id},
@@ -25,6 +24,7 @@ use self::{
     shard::Shard,
     task::{Task, Told},
 };
+pub(crate) use self::{load::distribution, map::Location};
 use crate::{
     chronicle::Chronicle,
     options::{Commits, Reshard, Sharding},
@@ -173,6 +173,11 @@ impl Sharded {
             "load" => json(&self.calls_here()),
             _ => return Err(Answer::Rejected(format!("unknown message {what:?}"))),
         }))
+    }
+
+    /// Returns where a key is, as far as this node knows.
+    pub(crate) fn location(&self, key: &str) -> Location {
+        self.shard.map.location(self.shard.map.slot(key))
     }
 
     /// Returns how many calls have used the keys of this node since the node was started.

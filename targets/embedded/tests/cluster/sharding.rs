@@ -24,6 +24,16 @@ pub(crate) fn hot_spot() {
         let shares = shares.map(|rest| rest.split('%').next().unwrap().parse::<u32>().unwrap());
         let shares: Vec<u32> = shares.collect();
         assert_eq!(shares.len(), 5, "{said}");
+        let owners = up.cluster.owners().unwrap();
+        let owned = Vec::from_iter((0..16).flat_map(|key| {
+            owners
+                .owners(&nobody(), "register", &key.to_string())
+                .unwrap()
+        }));
+        for (node, share) in up.nodes().iter().zip(&shares) {
+            // One key has a sixteenth of the calls.
+            assert_eq!(owned.contains(&node.name), *share > 4, "{owned:?}: {said}");
+        }
         shares.into_iter().max().unwrap()
     };
     let (range, hash) = (hottest(Sharding::Range), hottest(Sharding::Hash));
