@@ -1,4 +1,4 @@
-//! Tests a MongoDB replica set in a lab, which is a cluster that schism creates on this machine. The lab needs root. schism
+//! Tests MongoDB in a lab, which is a cluster that schism creates on this machine. The lab needs root. schism
 //! fetches the server from conda-forge, unless it has done so before.
 
 use crate::{
@@ -46,6 +46,39 @@ schedule:
     - { at: 60s, inject: move-leader, for: 1s }
     - { at: 70s, inject: membership@leader, for: 5s }
 ";
+
+/// A configuration that moves chunks both ways, and changes leaders in between.
+const SHARDED: &str = "
+target: { adapter: mongodb, sharded: true }
+cluster: { lab: 11 }
+workload: bank
+run: { time: 70s, rate: 20/s }
+schedule:
+  script:
+    - { at: 2s, inject: maintenance@shard1~shard2, for: 1s }
+    - { at: 15s, inject: partition@shard.leaders, for: 15s }
+    - { at: 42s, inject: kill@owner, for: 2s }
+    - { at: 52s, inject: move-leader@config, for: 1s }
+    - { at: 60s, inject: maintenance@shard2~shard1, for: 1s }
+";
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, python3 and MongoDB"]
+    fn transfers_across_shards_survive_moves_of_chunks_and_of_leaders() {
+        let _alone = root::alone(&[]);
+        let shell = Shell::new();
+        shell.write("sharded.yaml", SHARDED);
+        shell.judged(&["run", "sharded.yaml"]).code(0);
+        let verdict =
+            std::fs::read(shell.path().join("runs/latest/verdict.json")).expect("a verdict");
+        let verdict: serde_json::Value = serde_json::from_slice(&verdict).expect("JSON");
+        assert_eq!(verdict["faults"]["verified"], 5);
+        root::assert_nothing_left(shell.path());
+    }
+}
 
 mod releases {
     use super::*;

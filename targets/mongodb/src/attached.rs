@@ -16,6 +16,7 @@ use crate::{
     connection::Access,
     digests,
     errors::{UNAUTHORIZED, of_connection, words},
+    topology::Part,
 };
 
 /// The time within which a server must report its settings.
@@ -56,7 +57,11 @@ impl RunningServers {
 
 impl Replicas for RunningServers {
     fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
-        Ok(digests::of(&self.access, &self.nodes, &self.space))
+        Ok(digests::of(
+            &self.access,
+            &Part::whole(&self.nodes),
+            &self.space,
+        ))
     }
 }
 

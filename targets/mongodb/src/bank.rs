@@ -12,7 +12,7 @@ use crate::{
     values::{VALUE, number, whole},
 };
 
-const ACCOUNTS: &str = "accounts";
+pub(crate) const ACCOUNTS: &str = "accounts";
 
 impl MongodbClient {
     /// Adds an amount to an account, unless its balance is below `least`. Returns whether the amount was added.

@@ -1,10 +1,13 @@
-//! A MongoDB client with one session on the replica set. Each workload has its own file, which implements its calls.
+//! A MongoDB client with one session on the replica set, or on its router. Each workload has its own file, which implements its calls.
 
-use std::sync::Arc;
+use std::{
+    slice,
+    sync::{Arc, Mutex},
+};
 
-use kit::{AsClient, CallError, Certainty, Connector, Key, Node, Session};
+use kit::{AsClient, CallError, Certainty, Chosen, Connector, Key, Node, Session};
 use mongodb::{
-    ClientSession, Collection, Database,
+    ClientSession, ClusterTime, Collection, Database,
     bson::{Bson, Document, doc},
     error::{Error, ErrorKind},
     options::ReturnDocument,
@@ -14,27 +17,38 @@ use crate::{
     Options, ReadConcern,
     connection::Access,
     errors::{STRANGE_ANSWER, of_change, without_effect, words},
+    sharding::shard_key,
+    topology,
     values::{VALUE, number},
 };
 
 /// The error code NamespaceExists: the collection exists already.
 const EXISTS: i32 = 48;
 
+/// The latest cluster time that the clients have shared.
+pub(crate) type Latest = Arc<Mutex<Option<ClusterTime>>>;
+
 /// The settings with which clients are opened.
 #[derive(Clone)]
 pub(crate) struct Clients {
     pub(crate) access: Arc<Access>,
+    /// Takes the place of `access` in a sharded cluster.
+    pub(crate) routed: Arc<Access>,
+    pub(crate) chosen: Chosen,
+    pub(crate) latest: Latest,
     pub(crate) options: Arc<Options>,
     /// The database that holds all collections.
     pub(crate) space: Arc<str>,
 }
 
-/// A client of a replica set, for one workload.
+/// A client of a replica set or a router, for one workload.
 pub struct MongodbClient {
     pub(crate) options: Arc<Options>,
     /// The name of the workload.
     pub(crate) workload: &'static str,
     pub(crate) session: ClientSession,
+    pub(crate) is_sharded: bool,
+    pub(crate) latest: Latest,
     database: Database,
 }
 
@@ -42,7 +56,12 @@ impl Connector for Clients {
     type Client = AsClient<MongodbClient>;
 
     async fn connect(self, workload: &'static str, node: Node) -> Result<Self::Client, String> {
-        let database = self.access.open(&node, &self.space, &self.options)?;
+        let is_sharded = topology::is_sharded(&self.chosen);
+        let access = match is_sharded {
+            true => Arc::new(self.routed.of(slice::from_ref(&node))),
+            false => self.access,
+        };
+        let database = access.open(&node, &self.space, &self.options)?;
         // Causal consistency makes a client see its own writes. Linearizable reads already give this guarantee, and the server
         // refuses to combine them with causal consistency.
         let causal = self.options.read_concern != ReadConcern::Linearizable;
@@ -54,6 +73,8 @@ impl Connector for Clients {
                 .map_err(|e| words(&e))?,
             options: self.options,
             workload,
+            is_sharded,
+            latest: self.latest,
             database,
         }))
     }
@@ -73,8 +94,22 @@ impl MongodbClient {
         self.database.collection(name)
     }
 
-    /// Creates a collection. Several clients may do so at once.
+    /// Creates a collection, and spreads it over the shards, if there are any. Several clients may do so at once.
     pub(crate) async fn make(&mut self, name: &str) -> Result<(), CallError> {
+        if self.is_sharded {
+            let (space, field) = (self.database.name(), shard_key(name));
+            let admin = self.database.client().database("admin");
+            for command in [
+                doc! { "enableSharding": space },
+                doc! { "shardCollection": format!("{space}.{name}"), "key": { field: "hashed" } },
+            ] {
+                admin
+                    .run_command(command)
+                    .await
+                    .map_err(|e| of_change(&e))?;
+            }
+            return Ok(());
+        }
         match self.database.create_collection(name).await {
             Err(e) if is_command(&e, EXISTS) => Ok(()),
             made => made.map_err(|e| of_change(&e)),

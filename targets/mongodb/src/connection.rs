@@ -33,14 +33,15 @@ const LOOK: Duration = Duration::from_secs(2);
 const EXTERNAL: &str = "$external";
 
 /// The addresses of the servers, and the credentials for them.
+#[derive(Clone)]
 pub(crate) struct Access {
     servers: Vec<Server>,
     login: Login,
     /// The database in which the user is defined.
     source: String,
     /// The client's certificate and its key.
-    identity: Option<File>,
-    /// Whether schism started the servers. If so, the servers know each other by the same addresses that the clients use.
+    identity: Option<Arc<File>>,
+    /// Whether these are members that schism started. If so, they know each other by the same addresses that the clients use.
     ours: bool,
 }
 
@@ -80,9 +81,29 @@ impl Access {
             servers,
             login,
             source: if source.is_empty() { "admin" } else { source }.to_owned(),
-            identity,
+            identity: identity.map(Arc::new),
             ours: false,
         })
+    }
+
+    /// Returns the access to routers that schism started, for a user with the same password.
+    pub(crate) fn to_routers(&self, user: &str) -> Self {
+        let mut access = Self {
+            source: "admin".to_owned(),
+            ours: false,
+            ..self.clone()
+        };
+        access.login.user = Some(user.to_owned());
+        access
+    }
+
+    /// Returns the access to the servers of only these nodes.
+    pub(crate) fn of(&self, nodes: &[Node]) -> Self {
+        let mut access = self.clone();
+        access
+            .servers
+            .retain(|server| nodes.iter().any(|it| it.name == server.node.name));
+        access
     }
 
     /// Returns the address of a node's server.
@@ -163,7 +184,7 @@ impl Access {
             .retry_writes(false)
             .max_adaptive_retries(0)
             .credential(credential)
-            .tls(encryption(&self.login.tls, self.identity.as_ref()))
+            .tls(encryption(&self.login.tls, self.identity.as_deref()))
             .build()
     }
 }

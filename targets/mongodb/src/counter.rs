@@ -4,7 +4,7 @@ use kit::{CallError, Counter, Key};
 
 use crate::{MongodbClient, values::number};
 
-const COUNTERS: &str = "counters";
+pub(crate) const COUNTERS: &str = "counters";
 
 impl Counter for MongodbClient {
     async fn create(&mut self) -> Result<(), CallError> {

@@ -1,19 +1,34 @@
 //! Compares the members of a replica set. Members that have applied the same entry of the oplog must give the same answer to the
-//! command `dbHash`. The command locks only the run's own database.
+//! command `dbHash`. The command locks only the database that it hashes.
 
 use std::time::Duration;
 
 use kit::{Digest, Node};
 use mongodb::bson::{Document, doc};
 
-use crate::{connection::Access, errors::words};
+use crate::{
+    connection::Access,
+    errors::words,
+    topology::{Part, Role},
+};
 
 /// The time within which a member must report its hash.
 const ANSWER: Duration = Duration::from_secs(10);
 
 /// Returns each member's hash of a database. Leaves out members that refuse to answer, and members that applied a change while
-/// they computed the hash.
-pub(crate) fn of(access: &Access, nodes: &[Node], database: &str) -> Vec<Digest> {
+/// they computed the hash. Config servers hash the routes instead.
+pub(crate) fn of(access: &Access, set: &Part, database: &str) -> Vec<Digest> {
+    let (database, command) = match set.role {
+        Role::Config => (
+            "config",
+            doc! { "dbHash": 1, "collections": ["chunks", "collections", "databases", "shards"] },
+        ),
+        _ => (database, doc! { "dbHash": 1 }),
+    };
+    let of = match set.role {
+        Role::Member => format!("the database {database}"),
+        _ => format!("the database {database} of {}", set.name),
+    };
     let ask = async |node: &Node| {
         let admin = access.own(node)?;
         let applied = async || {
@@ -24,18 +39,18 @@ pub(crate) fn of(access: &Access, nodes: &[Node], database: &str) -> Vec<Digest>
         let before = applied().await?;
         let data = admin.client().database(database);
         let hashed = data
-            .run_command(doc! { "dbHash": 1 })
+            .run_command(command.clone())
             .await
             .map_err(|e| words(&e))?;
         let md5 = hashed.get_str("md5").map_err(|e| e.to_string())?;
         Ok((applied().await? == before).then(|| Digest {
             node: node.name.clone(),
-            of: format!("the database {database}"),
+            of: of.clone(),
             position: before,
             digest: format!("dbHash {md5}"),
         }))
     };
-    let answers = kit::ask_all(nodes, ANSWER, ask).into_iter();
+    let answers = kit::ask_all(&set.nodes, ANSWER, ask).into_iter();
     answers.filter_map(|(_, digest)| digest.ok()?).collect()
 }
 

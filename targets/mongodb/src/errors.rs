@@ -1,13 +1,22 @@
 //! Decides whether a call that ended with an error may have taken effect.
 //!
 //! If an error comes before the commit is sent, a transaction certainly has no effect, because the server rolls it back. After
-//! any error of a commit, the transaction may have taken effect. For errors of changes outside of transactions, a table of
-//! the server's codes says whether the change may have taken effect.
+//! an error of a commit, the transaction may have taken effect, unless the server says that it is aborted. For errors of changes
+//! outside of transactions, a table of the server's codes says whether the change may have taken effect.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{CallError, Certainty, ConnectError, ErrorClass, ErrorRow, ErrorTable, UNLISTED};
-use mongodb::error::{Error, ErrorKind, RETRYABLE_ERROR, SYSTEM_OVERLOADED_ERROR, WriteFailure};
+use mongodb::error::{
+    Error, ErrorKind, RETRYABLE_ERROR, SYSTEM_OVERLOADED_ERROR, TRANSIENT_TRANSACTION_ERROR,
+    WriteFailure,
+};
 
+use crate::{WriteConcern, client::is_command};
+
+const ABORTED: ErrorClass = ErrorClass::new(
+    "aborted",
+    "the server answered a commit by saying that the transaction is aborted and may be run again, so nothing changed",
+);
 const CONNECTION_LOST: ErrorClass = ErrorClass::new(
     "connection-lost",
     "the connection broke before an answer arrived, so a change may have taken effect",
@@ -35,12 +44,21 @@ pub(crate) const STRANGE_ANSWER: ErrorClass = ErrorClass::new(
 
 /// Every class of errors that the clients record.
 pub(crate) const CLASSES: &[ErrorClass] = &[
+    ABORTED,
     CONNECTION_LOST,
     NO_PRIMARY,
     NOT_CONNECTED,
     NOT_REPLICATED,
     REFUSED,
     STRANGE_ANSWER,
+    ErrorClass::new(
+        "chunk-moved",
+        "the document's chunk is moving, or has moved to another shard; outside of a transaction, a change may have taken effect",
+    ),
+    ErrorClass::new(
+        "no-shard",
+        "the router got no answer from the primary of a shard or of the config servers, so a change may have taken effect",
+    ),
     ErrorClass::new(
         "duplicate",
         "a document with this key exists already, as when two clients create it at once, so nothing changed",
@@ -91,7 +109,10 @@ const CONFLICT: &str = "MongoDB's documentation, Production Considerations for t
      Conflicts: the change is undone";
 const COMMIT: &str = "Transactions specification, UnknownTransactionCommitResult: the driver retries a commit if necessary, and \
                       the retry may return this error";
+const ROUTED: &str = "the error message itself, which does not say what the router had sent before";
 
+/// The error code NoSuchTransaction.
+const NO_TRANSACTION: i32 = 251;
 /// The error code IllegalOperation. A server that is not in a replica set refuses transactions with this code.
 const ALONE: i32 = 20;
 /// The error code Unauthorized: the client has not logged in, or lacks a permission.
@@ -104,6 +125,7 @@ type Row = ErrorRow<i32>;
 
 /// The errors whose meaning is known. After any other error, a change may have happened.
 const ROWS: &[Row] = &[
+    Row::new(6, MayHaveHappened, "no-shard", ROUTED),
     Row::new(UNAUTHORIZED, DidNotHappen, REFUSED.name, ITSELF),
     Row::new(WRONG_LOGIN, DidNotHappen, REFUSED.name, ITSELF),
     Row::new(ALONE, DidNotHappen, "no-replica-set", ITSELF),
@@ -111,13 +133,16 @@ const ROWS: &[Row] = &[
     Row::new(91, MayHaveHappened, "shutting-down", UNSURE),
     Row::new(112, DidNotHappen, "write-conflict", CONFLICT),
     Row::new(123, DidNotHappen, "no-replica-set", ITSELF),
+    Row::new(133, MayHaveHappened, "no-shard", ROUTED),
     Row::new(189, MayHaveHappened, "stepped-down", UNSURE),
     Row::new(246, DidNotHappen, "no-snapshot", ITSELF),
-    Row::new(251, MayHaveHappened, "no-transaction", COMMIT),
+    Row::new(NO_TRANSACTION, MayHaveHappened, "no-transaction", COMMIT),
+    Row::new(272, MayHaveHappened, "chunk-moved", ROUTED),
     Row::new(10107, DidNotHappen, "not-primary", BEFORE),
     Row::new(11000, DidNotHappen, "duplicate", ITSELF),
     Row::new(11600, MayHaveHappened, "shutting-down", UNSURE),
     Row::new(11602, MayHaveHappened, "stepped-down", UNSURE),
+    Row::new(13388, MayHaveHappened, "chunk-moved", ROUTED),
     Row::new(13435, DidNotHappen, "not-primary", BEFORE),
     Row::new(13436, DidNotHappen, "not-ready", ITSELF),
 ];
@@ -195,8 +220,21 @@ pub(crate) fn of_change(error: &Error) -> CallError {
 }
 
 /// Converts the error of a commit. The driver always retries a commit once, so an earlier attempt may have succeeded even if
-/// the server refused the last one.
-pub(crate) fn of_commit(error: &Error) -> CallError {
+/// the server refused the last one. Only NoSuchTransaction speaks for all attempts, and only with the label, which the server
+/// leaves out unless its answer meets the write concern (Transactions specification, TransientTransactionError). With less than a
+/// majority, others may have read an earlier attempt before it was rolled back.
+pub(crate) fn of_commit(error: &Error, concern: WriteConcern) -> CallError {
+    of_labelled_commit(
+        error,
+        error.contains_label(TRANSIENT_TRANSACTION_ERROR),
+        concern,
+    )
+}
+
+fn of_labelled_commit(error: &Error, is_transient: bool, concern: WriteConcern) -> CallError {
+    if is_command(error, NO_TRANSACTION) && is_transient && concern == WriteConcern::Majority {
+        return CallError::unsent(ABORTED.name, words(error));
+    }
     CallError {
         certainty: MayHaveHappened,
         ..of_change(error)
@@ -284,6 +322,25 @@ mod tests {
     #[test]
     fn the_table_has_no_mistakes() {
         assert_eq!(TABLE.mistakes(), [""; 0]);
+    }
+
+    #[test]
+    fn a_commit_has_failed_only_if_a_majority_says_that_it_is_aborted() {
+        let after = |code: i32, is_transient, concern| {
+            let said = mongodb::bson::deserialize_from_document(
+                mongodb::bson::doc! { "code": code, "codeName": "", "errmsg": "" },
+            );
+            of_labelled_commit(
+                &ErrorKind::Command(said.unwrap()).into(),
+                is_transient,
+                concern,
+            )
+            .certainty
+        };
+        assert_eq!(after(251, true, WriteConcern::Majority), DidNotHappen);
+        assert_eq!(after(251, false, WriteConcern::Majority), MayHaveHappened);
+        assert_eq!(after(251, true, WriteConcern::Nodes(1)), MayHaveHappened);
+        assert_eq!(after(24, true, WriteConcern::Majority), MayHaveHappened);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Tests MongoDB: either a replica set that schism starts over SSH, or servers that are already running.
+//! Tests MongoDB: a replica set or a sharded cluster that schism starts over SSH, or servers that are already running.
 //!
 //! - [`Product`] is the entry point of `schism run mongodb`, and [`Options`] are its settings.
 //! - [`Mongodb`] manages the servers on their nodes: it installs, starts and kills them, finds the primary, and collects logs.
@@ -21,9 +21,11 @@ mod queue;
 mod registers;
 mod replica_set;
 mod set;
+mod sharding;
 mod software;
 mod system;
 mod tables;
+mod topology;
 mod transactions;
 mod unique_ids;
 mod values;

@@ -76,8 +76,8 @@ pub enum ReadPreference {
     /// The primary.
     #[default]
     Primary,
-    /// The node that the client is assigned to, which may lag behind the primary. If schism did not start the servers, the
-    /// MongoDB driver picks the nearest node instead.
+    /// The node that the client is assigned to, which may lag behind the primary. If schism did not start the servers, or
+    /// they are sharded, MongoDB picks the nearest node instead.
     Nearest,
 }
 

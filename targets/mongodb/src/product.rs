@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use control::{Node, System};
-use kit::{Attached, Attaching, Caveat, ClientCertificate, Release, Servers, Service, Software};
+use kit::{
+    Attached, Attaching, Caveat, Chosen, ClientCertificate, MoreOptions, Release, Servers, Service,
+    Software,
+};
 use workloads::{
     Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Tables, UniqueIds,
 };
@@ -11,6 +14,7 @@ use workloads::{
 use crate::{
     Mongodb, Options, PORT, ReadConcern, ReadPreference, WriteConcern, attached::RunningServers,
     client::Clients, configuration, connection::Access, promises, software, system::SPACE,
+    topology,
 };
 
 /// The target for MongoDB.
@@ -28,7 +32,7 @@ impl kit::Product for Product {
     ));
     type Options = Options;
     const NAME: &'static str = "mongodb";
-    const ABOUT: &'static str = "MongoDB from conda-forge, a replica set over SSH; or servers that are already running: --at HOST:PORT";
+    const ABOUT: &'static str = "MongoDB from conda-forge, a replica set or shards over SSH; or servers that are already running: --at HOST:PORT";
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
@@ -48,6 +52,8 @@ impl kit::Product for Product {
             "with --at, the database that defines the user: admin by default, or $external to log in with the certificate",
         ),
     ];
+
+    const MORE_OPTIONS: Option<MoreOptions> = Some(topology::OPTIONS);
 
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
@@ -83,6 +89,10 @@ impl kit::Product for Product {
 
     fn deployed(options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
         check(&options)?;
+        // The option `sharded` is not known yet, but it has given the nodes their names.
+        if topology::fits(&nodes) {
+            check_sharded(&options, &release)?;
+        }
         if let WriteConcern::Nodes(wanted) = options.write_concern
             && !nodes.is_empty()
             && wanted as usize > nodes.len()
@@ -94,9 +104,10 @@ impl kit::Product for Product {
         }
         let journals = configuration::journals(release.settings());
         let mongodb = Mongodb::of_release(nodes, release);
-        let access = Arc::clone(&mongodb.access);
+        let access = [&mongodb.access, &mongodb.routed].map(Arc::clone);
+        let chosen = mongodb.chosen.clone();
         let caveats = promises::caveats(&options, &["*"], journals);
-        Ok(serving(mongodb, access, options, SPACE, caveats))
+        Ok(serving(mongodb, access, chosen, options, SPACE, caveats))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -132,7 +143,15 @@ impl kit::Product for Product {
         // The operators of these servers may cause faults that schism does not know of.
         let caveats = promises::caveats(&options, &[], journals != Ok(false));
         let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, options, &servers.space, caveats).unaware(journals.err()))
+        Ok(serving(
+            others,
+            [Arc::clone(&access), access],
+            Chosen::default(),
+            options,
+            &servers.space,
+            caveats,
+        )
+        .unaware(journals.err()))
     }
 
     fn failings(_: &Options, _: usize) -> kit::Failings {
@@ -173,10 +192,20 @@ fn check(options: &Options) -> Result<(), String> {
     }
 }
 
+/// Refuses what a sharded cluster cannot do.
+fn check_sharded(options: &Options, release: &Release) -> Result<(), String> {
+    match options.write_concern {
+        WriteConcern::Nodes(wanted) if wanted as usize > topology::MEMBERS => Err(format!("write_concern: cannot exceed the number of nodes in a shard ({})", topology::MEMBERS)),
+        _ if release.upgrades().is_some() => Err("upgrade_to: MongoDB demands that the roles of a sharded cluster are upgraded in a fixed order, which schism does not keep; upgrade a replica set instead".to_owned()),
+        _ => Ok(()),
+    }
+}
+
 /// Returns the workloads that the system serves, and the guarantee that it gives for each.
 fn serving(
     system: impl System + 'static,
-    access: Arc<Access>,
+    [access, routed]: [Arc<Access>; 2],
+    chosen: Chosen,
     options: Options,
     space: &str,
     caveats: Vec<Caveat>,
@@ -184,10 +213,14 @@ fn serving(
     let promised = promises::of(&options);
     let clients = Clients {
         access,
+        routed,
+        chosen,
+        latest: Arc::default(),
         options: Arc::new(options),
         space: space.into(),
     };
     let service = Service::new(system)
+        .choosing(&clients.chosen)
         .serves_with::<Registers>(&clients)
         .promising::<Registers>(promised.registers)
         .serves_with::<ListAppend>(&clients)

@@ -11,7 +11,7 @@ use crate::{
     values::{VALUE, number},
 };
 
-const MESSAGES: &str = "messages";
+pub(crate) const MESSAGES: &str = "messages";
 
 impl Queue for MongodbClient {
     async fn create(&mut self) -> Result<(), CallError> {

@@ -10,7 +10,7 @@ use crate::{
     values::{VALUE, number},
 };
 
-const REGISTERS: &str = "registers";
+pub(crate) const REGISTERS: &str = "registers";
 
 impl Registers for MongodbClient {
     async fn create(&mut self) -> Result<(), CallError> {

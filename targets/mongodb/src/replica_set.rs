@@ -5,10 +5,8 @@ use std::time::Duration;
 use kit::Node;
 use mongodb::bson::{Document, doc};
 
-use crate::{PORT, client::is_command, connection::Access, errors::words};
+use crate::{PORT, client::is_command, connection::Access, errors::words, topology::Part};
 
-/// The name of the set.
-pub(crate) const NAME: &str = "schism";
 /// The error code AlreadyInitialized: the set exists already.
 const BEGUN: i32 = 23;
 /// The maximum number of members that vote.
@@ -18,10 +16,10 @@ const BEHIND: u32 = 1;
 /// The time within which a server must answer.
 const ANSWER: Duration = Duration::from_secs(5);
 
-/// Creates a replica set from the servers on these nodes, which must be running. `set` has the rest of its configuration.
+/// Creates a replica set from the servers of a part, which must be running. `set` has the rest of its configuration.
 pub(crate) async fn begin(
     access: &Access,
-    nodes: &[Node],
+    Part { name, nodes, .. }: &Part,
     mut set: Document,
 ) -> Result<(), String> {
     let member = |(at, node): (usize, &Node)| {
@@ -29,7 +27,7 @@ pub(crate) async fn begin(
         doc! { "_id": at as i64, "host": address(node), "votes": votes, "priority": votes }
     };
     let members: Vec<Document> = nodes.iter().enumerate().map(member).collect();
-    set.extend(doc! { "_id": NAME, "members": members });
+    set.extend(doc! { "_id": name, "members": members });
     let first = access.own(&nodes[0])?;
     match first.run_command(doc! { "replSetInitiate": set }).await {
         Err(e) if is_command(&e, BEGUN) => Ok(()),
@@ -40,6 +38,15 @@ pub(crate) async fn begin(
 /// Returns the address by which the other members know a node.
 pub(crate) fn address(node: &Node) -> String {
     format!("{}:{PORT}", node.address)
+}
+
+/// Returns the text by which a router finds a set.
+pub(crate) fn seeds(set: &Part) -> String {
+    format!(
+        "{}/{}",
+        set.name,
+        Vec::from_iter(set.nodes.iter().map(address)).join(",")
+    )
 }
 
 /// Asks each member for the status of the set. Checks that there is one primary, and that all other members are secondaries that

@@ -9,7 +9,7 @@ use crate::{
     values::{VALUE, numbers},
 };
 
-const SETS: &str = "sets";
+pub(crate) const SETS: &str = "sets";
 
 impl Set for MongodbClient {
     async fn create(&mut self) -> Result<(), CallError> {

@@ -103,5 +103,6 @@ mod tests {
     fn the_oracles_fetch_the_default_version() {
         let wanted = format!("/mongodb-{}/", SOFTWARE.default_version.unwrap());
         assert!(include_str!("../oracles/mongodb.yaml").contains(&wanted));
+        assert!(include_str!("../oracles/mongodb-sharded.yaml").contains(&wanted));
     }
 }

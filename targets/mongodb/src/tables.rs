@@ -15,7 +15,7 @@ use crate::{
     values::{VALUE, corrupt, numbers, whole},
 };
 
-const ROWS: &str = "rows";
+pub(crate) const ROWS: &str = "rows";
 
 impl MongodbClient {
     /// Runs a step in the open transaction.

@@ -4,6 +4,7 @@ use history::{Seen, TxnOp, TxnReturn, TxnStep};
 use kit::{CallError, Key, Transactions};
 use mongodb::{
     bson::doc,
+    error::UNKNOWN_TRANSACTION_COMMIT_RESULT,
     options::{ReadConcern, ReadPreference},
 };
 use workloads::{ListAppend, Workload as _};
@@ -15,12 +16,50 @@ use crate::{
     values::{VALUE, corrupt, numbers},
 };
 
-const LISTS: &str = "lists";
-const CELLS: &str = "cells";
+pub(crate) const LISTS: &str = "lists";
+pub(crate) const CELLS: &str = "cells";
+/// How often a router is asked again for the outcome of a commit.
+const REPEATS: usize = 3;
 
 impl MongodbClient {
+    /// Exchanges the cluster time with the other clients. A router takes a snapshot at the latest time that it has heard of. Without
+    /// this, a first or a final read could rightly miss what was written through another router.
+    fn share_time(&mut self) {
+        if self.is_sharded
+            && let Ok(mut latest) = self.latest.lock()
+        {
+            if let Some(time) = &*latest {
+                self.session.advance_cluster_time(time);
+            }
+            *latest = self.session.cluster_time().cloned();
+        }
+    }
+
+    /// Commits a transaction. A router knows the outcome only once each shard has a primary again.
+    async fn commit(&mut self) -> Result<(), CallError> {
+        let mut left = if self.is_sharded { REPEATS } else { 0 };
+        loop {
+            match self.session.commit_transaction().await {
+                Err(e) if left > 0 && e.contains_label(UNKNOWN_TRANSACTION_COMMIT_RESULT) => {
+                    left -= 1
+                }
+                done => return done.map_err(|e| of_commit(&e, self.options.write_concern)),
+            }
+        }
+    }
+
+    /// Returns the collection of the workload.
+    fn own_collection(&self) -> &'static str {
+        if self.workload == ListAppend::NAME {
+            LISTS
+        } else {
+            CELLS
+        }
+    }
+
     /// Begins a transaction.
     pub(crate) async fn begin(&mut self) -> Result<(), CallError> {
+        self.share_time();
         let begun = self
             .session
             .start_transaction()
@@ -35,8 +74,8 @@ impl MongodbClient {
     pub(crate) async fn end<T>(&mut self, done: Result<T, CallError>) -> Result<T, CallError> {
         match done {
             Ok(value) => {
-                let committed = self.session.commit_transaction().await;
-                committed.map_err(|e| of_commit(&e))?;
+                self.commit().await?;
+                self.share_time();
                 Ok(value)
             }
             Err(error) => {
@@ -55,8 +94,8 @@ impl MongodbClient {
 
     /// Runs the steps of a transaction.
     async fn steps(&mut self, steps: &[TxnStep]) -> Result<TxnReturn, CallError> {
-        let has_lists = self.workload == ListAppend::NAME;
-        let collection = if has_lists { LISTS } else { CELLS };
+        let collection = self.own_collection();
+        let has_lists = collection == LISTS;
         let mut lists = Vec::new();
         for step in steps {
             let change = match step.op {
@@ -84,8 +123,12 @@ impl MongodbClient {
 
 impl Transactions for MongodbClient {
     async fn create(&mut self) -> Result<(), CallError> {
-        self.make(LISTS).await?;
-        self.make(CELLS).await?;
+        for name in [LISTS, CELLS] {
+            // The chunks of an unused collection would be moved too.
+            if !self.is_sharded || name == self.own_collection() {
+                self.make(name).await?;
+            }
+        }
         // Try a transaction now, so that a server without support for transactions is detected before the workload begins.
         let read = TxnStep {
             key: Key::Int(0),

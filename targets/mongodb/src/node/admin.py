@@ -1,6 +1,7 @@
-"""Does an operator's work on a replica set. Arguments: NODES VERB NODE [CHORE].
+"""Does an operator's work on a replica set, or through routers. Arguments: NODES VERB NODE [CHORE].
 
-NODES lists all nodes as NAME=ADDRESS, with commas between them. NODE is the address of the node that the verb concerns.
+NODES lists the members or the routers as NAME=ADDRESS, with commas between them. NODE is the address of the node that the verb
+concerns. The verbs for chunks take the names of shards instead.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
-from wire import PORT, Document, RefusedError, Server
+from wire import PORT, Document, Long, RefusedError, Server
 
 NAMES = {address: name for name, address in (node.split("=") for node in sys.argv[1].split(","))}
 # The database of the clients.
@@ -20,6 +21,8 @@ SPACE = "schism"
 VOTERS = 7
 # The time limit of a command that waits for other members, in milliseconds.
 LIMIT = 10_000
+# The exit status of a chore whose outcome is unknown.
+UNKNOWN = 124
 
 
 def host(node: str) -> str:
@@ -40,11 +43,11 @@ def reachable() -> list[Server]:
 
 
 def primary() -> Server:
-    """Logs in to the primary of the latest election."""
+    """Logs in to the primary of the latest election, or to a router."""
     leaders = [server for server in reachable() if server.hello["ismaster"]]
     if not leaders:
         raise RefusedError("there is no primary")
-    return max(leaders, key=lambda server: server.hello["electionId"]).log_in()
+    return max(leaders, key=lambda server: server.hello.get("electionId", ())).log_in()
 
 
 def until(done: Callable[[], bool], wanted: str) -> None:
@@ -192,6 +195,51 @@ def finalize(_node: str) -> None:
     primary().call("admin", setFeatureCompatibilityVersion=f"{major}.{minor}", **confirm)
 
 
+def routes(router: Server, table: str, **wanted: object) -> list[Document]:
+    """Reads a collection of the config servers."""
+    return router.call("config", find=table, filter=wanted, batchSize=10_000)["cursor"]["firstBatch"]
+
+
+def chunks(router: Server, shard: str) -> dict[str, list[Document]]:
+    """Returns a shard's chunks of each of the clients' collections."""
+    ours = routes(router, "collections", _id={"$regex": f"^{SPACE}[.]"})
+    return {one["_id"]: routes(router, "chunks", uuid=one["uuid"], shard=shard) for one in ours}
+
+
+def hashes(chunk: Document) -> tuple[int, int]:
+    """Returns the hashes at which a chunk begins and ends."""
+    (low,), (high,) = chunk["min"].values(), chunk["max"].values()
+    return low if isinstance(low, int) else -(2**63), high if isinstance(high, int) else 2**63
+
+
+def insist(router: Server, **command: object) -> Document:
+    """Tries a command three times. A shard gives up a move if transactions hold their locks for too long."""
+    for _ in range(2):
+        with suppress(RefusedError):
+            return router.call("admin", **command)
+    return router.call("admin", **command)
+
+
+def move(source: str, to: str) -> None:
+    """Moves the widest chunk of each collection. The last chunk of a shard is split first, so that both shards stay in use."""
+    router = primary()
+    router.socket.settimeout(30)
+    for name, own in chunks(router, source).items():
+        if not own:
+            raise RefusedError(f"{source} has no chunk of {name}")
+        chunk = max(own, key=lambda one: hashes(one)[1] - hashes(one)[0])
+        (field,) = chunk["min"]
+        bounds = [{field: Long(at) if isinstance(at, int) else at} for at in (chunk["min"][field], chunk["max"][field])]
+        if len(own) == 1:
+            bounds[1] = {field: Long(sum(hashes(chunk)) // 2)}
+            router.call("admin", split=name, middle=bounds[1])
+        try:
+            insist(router, moveChunk=name, bounds=bounds, to=to)
+        except OSError as error:
+            sys.stderr.write(f"moveChunk got no answer: {error}\n")
+            sys.exit(UNKNOWN)
+
+
 # Each chore has a function that does it, and one that returns a value which it changes.
 CHORES: dict[str, tuple[Callable[[str], object], Callable[[str], object]]] = {
     "checkpoint": (lambda node: Server(node).log_in().call("admin", fsync=1), lambda node: successes(node, "fsync")),
@@ -208,6 +256,8 @@ VERBS: dict[str, Callable[..., object]] = {
     "remove": lambda node: until(lambda: configure(node, member=False), f"remove {NAMES[node]}"),
     "add": lambda node: until(lambda: configure(node, member=True), f"add {NAMES[node]}"),
     "members": members,
+    "move": move,
+    "chunks": lambda shard: {name: len(own) for name, own in chunks(primary(), shard).items()},
     "run": lambda node, chore: CHORES[chore][0](node) and None,
     "look": lambda node, chore: CHORES[chore][1](node),
 }

@@ -19,7 +19,7 @@ from typing import Any
 PORT = 27017
 # During a chore, the beginning of the lines that are recorded with the fault, and those of the commands that are left out there.
 TELLS = os.environ.get("schism_tells")
-UNTOLD = ("hello", "ismaster", "sasl", "list")
+UNTOLD = ("hello", "ismaster", "sasl", "list", "find")
 OP_MSG = 2013
 # The formats of the BSON types that are numbers: double, boolean, int32 and int64.
 NUMBERS = {1: "<d", 8: "<?", 16: "<i", 18: "<q"}
@@ -31,6 +31,10 @@ Document = dict[str, Any]
 
 class RefusedError(Exception):
     """A command did not have the wanted result."""
+
+
+class Long(int):
+    """A number that is sent with 64 bits, however small it is."""
 
 
 def encode(document: Document) -> bytes:
@@ -48,7 +52,7 @@ def encode(document: Document) -> bytes:
         elif isinstance(value, list):
             kind, data = 4, encode({str(at): item for at, item in enumerate(value)})
         else:
-            kind = {float: 1, bool: 8}.get(type(value), 16 if abs(value) < 2**31 else 18)
+            kind = {float: 1, bool: 8, Long: 18}.get(type(value), 16 if abs(value) < 2**31 else 18)
             data = pack(NUMBERS[kind], value)
         body += bytes([kind]) + name.encode() + b"\0" + data
     return pack("<i", len(body) + 5) + body + b"\0"
@@ -75,13 +79,26 @@ def decode(data: bytes) -> Document:
     return document
 
 
-def sized(kind: int, data: bytes) -> str | bytes | Document | list[Any]:
+def sized(kind: int, data: bytes) -> str | bytes | tuple[int, bytes] | Document | list[Any]:
     """Reads a value that begins with its length."""
     if kind == 2:
         return data[4:-1].decode(errors="replace")
     if kind == 5:
-        return data[5:]
+        # Only the subtype 0 is plain bytes. Others, such as a UUID, must keep theirs.
+        return (kind, data) if data[4] else data[5:]
     return decode(data) if kind == 3 else list(decode(data).values())
+
+
+def spelled(value: object) -> str:
+    """Writes a value for MongoDB's shell."""
+    if isinstance(value, dict):
+        return "{" + ", ".join(f"{json.dumps(name)}: {spelled(item)}" for name, item in value.items()) + "}"
+    if isinstance(value, list):
+        return "[" + ", ".join(map(spelled, value)) + "]"
+    if isinstance(value, Long):
+        return f'NumberLong("{value}")'
+    ends: dict[object, str] = {(255, b""): "MinKey()", (127, b""): "MaxKey()"}
+    return ends.get(value) or json.dumps(value, default=str)
 
 
 class Server:
@@ -91,13 +108,15 @@ class Server:
         self.address = address
         self.socket = socket.create_connection((address, PORT), timeout=2)
         self.answers = self.socket.makefile("rb")
+        self.is_router = False
         self.hello = self.call("admin", isMaster=1)
+        self.is_router = self.hello.get("msg") == "isdbgrid"
 
     def call(self, database: str, /, **command: object) -> Document:
         """Runs a command, and returns its answer."""
         if TELLS and not next(iter(command)).lower().startswith(UNTOLD):
-            print(f"{TELLS}db.getSiblingDB('{database}').runCommand({json.dumps(command, default=str)})", flush=True)
-        body = encode({**command, "$db": database, "$readPreference": {"mode": "nearest"}})
+            print(f"{TELLS}db.getSiblingDB('{database}').runCommand({spelled(command)})", flush=True)
+        body = encode({**command, "$db": database, "$readPreference": {"mode": "primary" if self.is_router else "nearest"}})
         self.socket.sendall(pack("<iiiiib", len(body) + 21, 1, 0, OP_MSG, 0, 0) + body)
         header = self.read(21)
         answer = decode(self.read(unpack_from("<i", header)[0] - len(header)))
@@ -114,10 +133,11 @@ class Server:
         return data
 
     def log_in(self) -> Server:
-        """Logs in as a member, with SCRAM-SHA-256 (RFC 5802). From now on, an answer may take longer."""
-        first = f"n=__system,r={secrets.token_hex(16)}".encode()
+        """Logs in with SCRAM-SHA-256 (RFC 5802). From now on, an answer may take longer."""
+        user, source = ("schism", "admin") if self.is_router else ("__system", "local")
+        first = f"n={user},r={secrets.token_hex(16)}".encode()
         options = {"skipEmptyExchange": True}
-        begun = self.call("local", saslStart=1, mechanism="SCRAM-SHA-256", payload=b"n,," + first, options=options)
+        begun = self.call(source, saslStart=1, mechanism="SCRAM-SHA-256", payload=b"n,," + first, options=options)
         told = dict(field.split(b"=", 1) for field in begun["payload"].split(b","))
         key = Path(__file__).with_name("key").read_bytes()
         salted = hashlib.pbkdf2_hmac("sha256", key, base64.b64decode(told[b"s"]), int(told[b"i"]))
@@ -125,6 +145,6 @@ class Server:
         last = b"c=biws,r=" + told[b"r"]
         signature = hmac.digest(hashlib.sha256(own).digest(), b",".join([first, begun["payload"], last]), "sha256")
         proof = base64.b64encode(bytes(own[at] ^ byte for at, byte in enumerate(signature)))
-        self.call("local", saslContinue=1, conversationId=begun["conversationId"], payload=last + b",p=" + proof)
+        self.call(source, saslContinue=1, conversationId=begun["conversationId"], payload=last + b",p=" + proof)
         self.socket.settimeout(12)
         return self
