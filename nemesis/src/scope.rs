@@ -56,8 +56,10 @@ impl Scopes {
         }
     }
 
+    /// Returns whether majorities count among all nodes.
     pub(crate) fn is_one_group(&self) -> bool {
-        self.layout.groups().len() < 2
+        let groups = self.layout.groups();
+        groups.len() < 2 || groups.iter().all(|it| it.shares_majority)
     }
 
     pub(crate) fn term<'a>(&self, text: &'a str) -> Term<'a> {

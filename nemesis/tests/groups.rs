@@ -7,7 +7,7 @@ use history::{
     Outcome,
     fault::{FaultEvent, FaultId},
 };
-use nemesis::{Capabilities, DeadMan, Injector, Ledger, Order, TrackSpec};
+use schism_nemesis::{Capabilities, DeadMan, Injector, Ledger, Order, TrackSpec};
 
 use crate::support::{Steps, Toy, cluster, limits};
 

@@ -103,7 +103,7 @@ impl Stage {
         let sides = Sides {
             cut_off: clients.cut_off(),
             names: Nodes::new(nodes.iter().map(|it| &it.name)),
-            layout: ready.cluster.layout().clone(),
+            layout: ready.cluster.layout().quorums(),
             in_force: Mutex::default(),
             first: Arc::clone(&first_fault),
         };

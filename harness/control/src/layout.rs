@@ -21,6 +21,8 @@ pub struct Group {
     pub has_leader: bool,
     /// Whether they keep state, so that most of them are needed. Of routers, one is enough.
     pub keeps_data: bool,
+    /// Whether it has no majority of its own, as a shard of Redis Cluster, whose leader all shards elect.
+    pub shares_majority: bool,
 }
 
 impl Group {
@@ -33,6 +35,7 @@ impl Group {
             serves_clients: true,
             has_leader: true,
             keeps_data: true,
+            shares_majority: false,
         }
     }
 
@@ -79,6 +82,15 @@ impl Group {
         Self {
             keeps_data: false,
             ..self.without_leader()
+        }
+    }
+
+    /// Says that majorities count among all nodes. That applies if all groups say so.
+    #[must_use]
+    pub fn sharing_majority(self) -> Self {
+        Self {
+            shares_majority: true,
+            ..self
         }
     }
 
@@ -167,6 +179,15 @@ impl Layout {
     /// Returns whether clients call the node with this name.
     pub fn serves_clients(&self, node: &str) -> bool {
         self.group_of(node).is_none_or(|it| it.serves_clients)
+    }
+
+    /// Returns the groups in which majorities count.
+    #[must_use]
+    pub fn quorums(&self) -> Self {
+        match self.0.iter().all(|it| it.shares_majority) {
+            true => Self::from_iter([Group::new("", "", self.nodes())]),
+            false => self.clone(),
+        }
     }
 
     /// Returns the layout with only some of its nodes.

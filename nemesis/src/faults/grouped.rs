@@ -45,6 +45,7 @@ fn is_own(kind: Kind, word: &str) -> bool {
 pub(crate) fn is_flat(kind: Kind, aim: Option<&str>, scopes: &Scopes) -> bool {
     let takes_all = matches!(kind, Kind::Wan | Kind::RollingRestart | Kind::Upgrade);
     match aim {
+        _ if kind == Kind::MoveLeader && scopes.layout.groups().len() > 1 => false,
         None => scopes.is_one_group() || takes_all,
         // Among shards without copies, a minority can only be one of all nodes.
         Some(aim)
@@ -63,7 +64,7 @@ impl Planner<'_> {
     pub(crate) fn plan(&self) -> Planned {
         let (kind, aim) = (self.spec.kind(), self.spec.aim_for(self.seed));
         if is_flat(kind, aim.as_deref(), self.scopes) {
-            return self.plan_in(self.view, self.spec, self.view.nodes);
+            return self.plan_in(self.view, self.spec, &[]);
         }
         // The fault makes its own choices with the seed itself.
         let rng = &mut Pcg64::seed_from_u64(!self.seed);
@@ -88,10 +89,13 @@ impl Planner<'_> {
         }
     }
 
-    /// Lets the fault plan itself. A chore may have its destination among `to`.
+    /// Lets the fault plan itself. A chore must have its destination among `to`, unless that is empty.
     fn plan_in(&self, view: &View<'_>, spec: &FaultSpec, to: &[Node]) -> Planned {
         match spec {
-            FaultSpec::Maintenance(it) => it.with_chores(view, self.seed, to),
+            FaultSpec::Maintenance(it) if to.is_empty() => {
+                it.with_chores(view, self.seed, (self.view.nodes, false))
+            }
+            FaultSpec::Maintenance(it) => it.with_chores(view, self.seed, (to, true)),
             FaultSpec::Partition(it) => {
                 Ok((it.plan_within(view, self.view, self.seed)?, Vec::new()))
             }
@@ -126,7 +130,7 @@ impl Planner<'_> {
             (Kind::Partition | Kind::Packets, None) => {
                 choice::draw(&[], process::defaults(view.has_leader), rng).write()
             }
-            _ => return self.plan_in(view, &self.spec.aimed(word), self.view.nodes),
+            _ => return self.plan_in(view, &self.spec.aimed(word), &[]),
         };
         // A shape cuts only the links within its group. A single node loses those to the other groups too.
         let aim = Aim::read(&word);
@@ -144,7 +148,7 @@ impl Planner<'_> {
             .map_or((aim, None), |it| (it.0, Some(it.1)));
         let mut names = self.scopes.nodes(near, rng).map_err(Skip)?;
         let Some(far) = far else {
-            return self.at(aim, &names.join("+"), self.view.nodes);
+            return self.at(aim, &names.join("+"), &[]);
         };
         let far = self.scopes.nodes(far, rng).map_err(Skip)?;
         if self.spec.kind() != Kind::Maintenance {

@@ -102,7 +102,7 @@ impl Fault for Maintenance {
     }
     choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
-        Ok(self.with_chores(view, seed, view.nodes)?.0)
+        Ok(self.with_chores(view, seed, (view.nodes, false))?.0)
     }
     fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
         process::wants_leader(&self.at, has_leader, seed)
@@ -110,12 +110,12 @@ impl Fault for Maintenance {
 }
 
 impl Maintenance {
-    /// Returns the plan, and the chore of each of its nodes. A chore that has a destination goes to one of `to`.
+    /// Returns the plan, and the chore of each of its nodes. A chore that has a destination goes to one of `to`; with `must_go`, only such a chore is drawn.
     pub(crate) fn with_chores(
         &self,
         view: &View<'_>,
         seed: u64,
-        to: &[Node],
+        (to, must_go): (&[Node], bool),
     ) -> Result<(Plan, Vec<String>), Skip> {
         let administration = view
             .system
@@ -136,10 +136,7 @@ impl Maintenance {
                         .filter_map(|to| Some((to, administration.chore_to(name, node, to)?))),
                 )
             };
-            // A destination that the user has named must not be passed over.
-            chores.retain(|chore| {
-                view.nodes.iter().all(|it| to.contains(it)) || !ways(&chore.name).is_empty()
-            });
+            chores.retain(|chore| !must_go || !ways(&chore.name).is_empty());
             let chore = chores
                 .choose(&mut rng)
                 .ok_or_else(|| Skip(format!("there is no such chore on {node}")))?;

@@ -144,7 +144,10 @@ impl Fault for Membership {
             })
         };
         let plan = process::each(Kind::Membership, "remove", &self.at, view, seed, act)?;
-        if plan.nodes.len() * 2 >= view.nodes.len() {
+        // Of a primary and its one replica, either may go.
+        if plan.nodes.len() * 2 >= view.nodes.len()
+            && (plan.nodes.len(), view.nodes.len()) != (1, 2)
+        {
             return Err(Skip("a majority must stay".into()));
         }
         Ok(Plan { probes, ..plan })

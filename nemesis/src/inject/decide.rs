@@ -68,7 +68,7 @@ impl Injector {
             return Err(Declined::Anyway(format!("f{} is already active", fault.0)));
         }
         let busy = state.busy_for(spec.kind());
-        let (apart, tight) = state.apart(&scopes.layout);
+        let (apart, tight) = state.apart(&scopes.layout.quorums());
         let among = before.cloned().unwrap_or(Among { busy, apart, tight });
         let plan_among = |among: &Among| {
             let view = View {

@@ -355,7 +355,11 @@ impl Injector {
                 .iter()
                 .map(|node| node.name.as_str())
                 .collect();
-            let group = self.cluster.layout().group_of(&there);
+            let group = self
+                .cluster
+                .layout()
+                .group_of(&there)
+                .filter(|it| !it.shares_majority);
             names.retain(|name| group.is_none_or(|it| it.has(name)));
             names.sort_by_key(|name| (**name != there, !reached.iter().any(|node| node == name)));
             names.truncate(names.len() / 2 + 1);

@@ -133,7 +133,7 @@ impl Groups {
         if groups.iter().any(|it| it.has_leader) {
             groups.retain(|it| it.has_leader);
         }
-        match groups.is_empty() {
+        match groups.is_empty() || self.scopes.is_one_group() {
             true => vec![self.names.clone()],
             false => groups.iter().map(|it| it.nodes.clone()).collect(),
         }

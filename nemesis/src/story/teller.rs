@@ -68,7 +68,7 @@ impl<'a> Teller<'a> {
             Cast::new(cluster.nodes().iter().map(|node| node.name.clone())),
             Groups::new(injector, story)?,
         );
-        cast.layout = groups.scopes.layout.clone();
+        cast.layout = groups.scopes.layout.quorums();
         let (walker, written) = match story {
             Story::Written(steps) => (None, steps.clone()),
             Story::Drawn(walk) => {
@@ -129,7 +129,21 @@ impl<'a> Teller<'a> {
             self.leaders = leaders;
         }
         if let Some(walker) = &mut self.walker {
-            return walker.next(&self.cast);
+            let (cluster, system) = self.injector.subject();
+            // Each role has its own chores.
+            let is_foreign = |step: &Step| {
+                let (Verb::Chore(name), Some(node), Some(tools)) =
+                    (&step.verb, &step.node, system.administration())
+                else {
+                    return false;
+                };
+                !cluster.layout().is_empty()
+                    && tools
+                        .chores(cluster.remote(node).node())
+                        .iter()
+                        .all(|it| it.name != *name)
+            };
+            return std::iter::from_fn(|| walker.next(&self.cast)).find(|it| !is_foreign(it));
         }
         while self.bound.is_empty() {
             let Some(written) = self.written.pop_front() else {

@@ -823,6 +823,7 @@ digest: mydb digest {address}:{port} {data}
         );
         let node = Node::new("n1", "::1");
         let scope = file.launch.unwrap().scope(crate::launch::Site {
+            roles: None,
             node: &node,
             nodes: std::slice::from_ref(&node),
             ports: (7000, 7001),

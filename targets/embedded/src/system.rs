@@ -344,7 +344,9 @@ impl System for Embedded {
             return control::Layout::default();
         };
         let shard = |(node, number): (&Node, usize)| {
-            Group::new("shard", &format!("shard{number}"), vec![node.name.clone()]).without_leader()
+            Group::new("shard", &format!("shard{number}"), vec![node.name.clone()])
+                .without_leader()
+                .sharing_majority()
         };
         self.nodes.iter().zip(1..).map(shard).collect()
     }

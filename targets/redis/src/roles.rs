@@ -72,6 +72,7 @@ pub(crate) fn shards(nodes: &[Node], replicas: usize) -> Layout {
             &format!("shard{}", at + 1),
             own.map(|it| it.name.clone()).collect(),
         )
+        .sharing_majority()
     };
     (0..primaries.len()).map(shard).collect()
 }

@@ -380,7 +380,7 @@ impl Health {
                         is_direct && !it.serves_clients && !it.has_leader && it.name == it.role
                     });
                     health.companions = helping.flat_map(|it| it.nodes.clone()).collect();
-                    health.layout = groups;
+                    health.layout = groups.quorums();
                 }
                 Remark::Companions { nodes } => health.companions = nodes,
                 Remark::Warning(it) => health.warnings.push(it),
@@ -487,7 +487,7 @@ pub fn judge(run: &Circumstances) -> Judged {
             judged.warn(
                 "only-companions",
                 "the faults struck only companions, and no server that has clients".to_owned(),
-                "run for longer, or aim a fault at such a server: kill@n1",
+                "run for longer, or also aim a fault at such a server",
             );
         }
         if let Some(text) = run.health.untold.clone() {
