@@ -35,8 +35,12 @@ fn a_store_that_syncs_passes_in_all_states_and_one_that_does_not_fails_in_one_th
 
     run(&shell, "none", "--time 10m --fail-fast").code(1);
     let cause = &shell.record("cause.json")["cause"];
+    let last = cause["needs"]
+        .as_array()
+        .and_then(|it| it.last())
+        .expect("a fault");
     assert!(
-        cause["tested"] == true && cause["needs"][0]["fault"] == "lose-unsynced",
+        cause["tested"] == true && last["fault"] == "lose-unsynced",
         "{cause}"
     );
     let report = read(&shell, "bug.md");
@@ -44,10 +48,7 @@ fn a_store_that_syncs_passes_in_all_states_and_one_that_does_not_fails_in_one_th
         report.contains("journal: ") && report.contains("data-n1.tar.zst"),
         "{report}"
     );
-    assert!(
-        cause["needs"][0]["takes"].to_string().contains("journal"),
-        "{cause}"
-    );
+    assert!(last["takes"].to_string().contains("journal"), "{cause}");
     assert!(read(&shell, "report.html").contains("<div class=\"blow\"><bdi>a power loss that "));
     shell.schism(&["repro", "latest", "--tries", "1"]).code(1);
 }

@@ -49,6 +49,8 @@ fn a_window_of_a_large_history_is_exact_and_takes_little_memory() {
     let size = std::fs::metadata(&path).expect("the file exists").len();
     assert!(size > 100 << 20, "{size}");
     let server = Server::start(&shell);
+    // The pages of the program itself count too, and grow with it.
+    let idle = server.peak();
     for first in [0, 1, 123_457, 400_000, EVENTS - 10] {
         let until = (first + 1_500).min(EVENTS) - 1;
         let (mut got, mut after) = (Vec::new(), String::new());
@@ -77,12 +79,12 @@ fn a_window_of_a_large_history_is_exact_and_takes_little_memory() {
             assert_eq!(*event, serde_json::from_str::<Value>(&text).expect("JSON"));
         }
     }
-    let peak = server.peak();
-    assert!(peak < 64_000, "{peak} kB for a history of {size} bytes");
+    let peak = server.peak() - idle;
+    assert!(peak < 32_000, "{peak} kB for a history of {size} bytes");
     let archive = server.get(&format!("/download/{RUN}.tar.gz"));
     assert_eq!(archive.status, 200);
     let raw = server.get(&format!("/{PLACE}/history.jsonl"));
     assert_eq!(raw.body.len() as u64, size);
-    let peak = server.peak();
-    assert!(peak < 96_000, "{peak} kB for a download of {size} bytes");
+    let peak = server.peak() - idle;
+    assert!(peak < 48_000, "{peak} kB for a download of {size} bytes");
 }
