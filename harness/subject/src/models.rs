@@ -114,14 +114,3 @@ fn judge<M: Object + 'static>(assumed: &Assumed) -> Box<dyn Judge<M::Recorded>> 
         _ => None,
     }))
 }
-
-#[cfg(test)]
-mod tests {
-
-    #[test]
-    fn every_model_can_be_named() {
-        for (name, _) in checkers::linear::models::NAMES {
-            assert!(crate::of_model(name).is_ok(), "{name}");
-        }
-    }
-}

@@ -156,7 +156,9 @@ mod tests {
     use super::*;
 
     fn subject() -> &'static Subject {
-        crate::named("list-append").unwrap()
+        // A search by name would compile every workload again for these tests.
+        static APPEND: Subject = Subject::of::<workloads::ListAppend>();
+        &APPEND
     }
 
     #[test]
