@@ -177,11 +177,9 @@ fn local(entry: &RegisteredTarget, config: &Config, has_workload: bool) -> Resul
     if has_workload {
         refuse::unserved(config, &found.service)?;
     }
-    faults(
-        config,
-        called(found.cluster.nodes().iter().map(|it| it.name.clone())),
-        &**found.service.system(),
-    )
+    let system = &**found.service.system();
+    let cluster = called(found.cluster.nodes().iter().map(|it| it.name.clone()));
+    faults(config, provision::grouped(cluster, system), system)
 }
 
 /// Returns the clients for servers that the target does not start.
@@ -203,7 +201,7 @@ fn clients(entry: &RegisteredTarget, config: &Config, nodes: &[Node]) -> Result<
 }
 
 fn faults(config: &Config, cluster: Cluster, system: &dyn System) -> Result<(), Failure> {
-    let cluster = &provision::described(provision::grouped(cluster, system), config)?;
+    let cluster = &provision::described(cluster, config)?;
     if let Schedule::Story(story) = &config.schedule
         && let Some((at, why)) = story.mistake(cluster, system)
     {
@@ -227,13 +225,18 @@ fn faults(config: &Config, cluster: Cluster, system: &dyn System) -> Result<(), 
     else {
         return Ok(());
     };
-    let (kind, aims) = (first.fault.kind().word(), first.fault.fault().places());
+    let (kind, aims) = (first.fault.kind().word(), first.fault.aims());
     let is_wrong = |aim: &&str| {
         format!("{kind}@{aim}")
             .parse()
             .is_ok_and(|it| !refused(&it).is_empty())
     };
-    let words = Vec::from_iter(aims.split(" or ").filter(is_wrong).chain([kind]));
+    let words = Vec::from_iter(
+        aims.iter()
+            .map(String::as_str)
+            .filter(is_wrong)
+            .chain([kind]),
+    );
     let is_written = config.schedule.script().is_some()
         || matches!(config.schedule, Schedule::Story(Story::Written(_)));
     let why = refuse::unsupported(system, &refused(&faults)).message;
