@@ -27,7 +27,7 @@ use crate::{
 pub(crate) struct Survey {
     /// The exact versions for the options `version` and `upgrade_to`, if releases were fetched.
     pub(crate) releases: BTreeMap<String, String>,
-    /// The names of the nodes that serve clients.
+    /// The names of the nodes: those of all roles, but not the companions of a Compose file.
     pub(crate) nodes: Vec<String>,
     /// The kinds of fault that can be injected.
     pub(crate) faults: Vec<Kind>,
@@ -132,9 +132,13 @@ pub(crate) fn survey(mut order: Order, terminal: &Terminal) -> Result<Survey, Fa
         (!version.is_empty()).then(|| (option.to_owned(), version.to_owned()))
     };
     let releases = ["version", "upgrade_to"].into_iter().filter_map(release);
+    let nodes = match crate::config::roles::wanted(config).is_empty() {
+        true => cluster.members(),
+        false => cluster.nodes(),
+    };
     let mut survey = Survey {
         releases: releases.collect(),
-        nodes: Vec::from_iter(cluster.members().iter().map(|node| node.name.clone())),
+        nodes: Vec::from_iter(nodes.iter().map(|node| node.name.clone())),
         faults,
         refused,
         crashed,
