@@ -99,7 +99,7 @@ pub struct FaultWords {
 
 /// Returns the bug report, or `None` if the run has no finding.
 pub fn page(report: &Report, facts: &Facts) -> Option<String> {
-    let mut all = Vec::from_iter(&report.findings);
+    let mut all = Vec::from_iter(report.bugs().into_iter().map(|it| it.0));
     all.sort_by_key(|view| Some(view.number) != facts.finding);
     let mut codes = BTreeSet::new();
     let (shown, others): (Vec<&FindingView>, Vec<&FindingView>) = all

@@ -18,7 +18,7 @@ pub(crate) fn untested(report: &Report) -> Vec<&str> {
 /// Returns the lines of the list. They say what the run tested. They also say what it did not test, because the verdict `pass`
 /// does not cover those things.
 pub(crate) fn lines(report: &Report) -> Vec<Doubt> {
-    let Some(check) = report.checks.iter().find(|c| c.name == "coverage") else {
+    let Some(check) = report.check("coverage") else {
         return Vec::new();
     };
     let counts = check.evidence.counts.iter().map(|(what, n)| Doubt {

@@ -55,17 +55,15 @@ pub fn page(report: &Report) -> String {
 
 /// Returns the page of a run, which begins with the gist of a finding.
 pub fn page_with(report: &Report, gist: Option<&Gist>) -> String {
+    let bugs = report.bugs();
     Page {
         lead: gist,
         picture: gist.and_then(|it| it.picture(report)),
         r: report,
-        cards: report
-            .findings
-            .iter()
-            .take(MAX_CARDS)
-            .map(|f| card(report, f))
+        cards: (bugs.iter().take(MAX_CARDS))
+            .map(|(view, echoes)| card(report, view, echoes.clone()))
             .collect(),
-        rest: report.findings.iter().skip(MAX_CARDS).collect(),
+        rest: bugs.iter().skip(MAX_CARDS).map(|it| it.0).collect(),
         lanes: lanes::drawing(report),
         throughput: charts::throughput(report),
         latency: charts::latency(report),
@@ -119,6 +117,12 @@ struct Page<'a> {
 
 struct Card<'a> {
     view: &'a FindingView,
+    /// The workload that has shown it, if the run has several.
+    workload: Option<&'a str>,
+    /// Whether the timeline has its calls.
+    is_drawn: bool,
+    /// The findings of other workloads that are probably the same bug.
+    echoes: Vec<&'a FindingView>,
     drawing: Option<String>,
     circle: Option<String>,
     /// The steps of the dependency cycle, each with the order (`T1 before T2`), the kind of the dependency (`ww`) and the reason.
@@ -127,11 +131,15 @@ struct Card<'a> {
     logs: Option<logs::Excerpt>,
 }
 
-fn card<'a>(report: &Report, view: &'a FindingView) -> Card<'a> {
+fn card<'a>(report: &'a Report, view: &'a FindingView, echoes: Vec<&'a FindingView>) -> Card<'a> {
+    let workload = report.workload_of(view.number);
     let order = &view.finding.order;
     let name = |i: usize| format!("T{}", i % order.len() + 1);
     Card {
         view,
+        workload,
+        is_drawn: workload.is_none() || workload == report.drawn_workload(),
+        echoes,
         circle: circle::drawing(view).filter(|_| report.timed),
         steps: order
             .iter()
@@ -251,15 +259,15 @@ impl Page<'_> {
             ),
             Conclusion::Unknown => "No violation found, but not enough evidence to pass".to_owned(),
             Conclusion::Fail => {
-                let findings = self.r.findings.iter();
-                let mut violated: Vec<String> = findings
-                    .map(|f| property::violated(&f.finding.property))
+                let bugs = self.r.bugs();
+                let mut violated: Vec<String> = (bugs.iter())
+                    .map(|it| property::violated(&it.0.finding.property))
                     .collect();
                 violated.sort_unstable();
                 violated.dedup();
                 format!(
                     "{}, {}",
-                    count(self.r.findings.len() as u64, "violation", "violations"),
+                    count(bugs.len() as u64, "violation", "violations"),
                     list(&violated)
                 )
             }
@@ -437,6 +445,14 @@ impl Page<'_> {
 
     fn meanings(&self) -> Vec<glossary::Entry> {
         brief::meanings(self.r)
+    }
+
+    /// Returns each of several workloads, with its level and its verdict.
+    fn workloads(&self) -> Vec<(&str, &str, Conclusion)> {
+        let levels = self.r.meta.expectation.split(crate::together::AND);
+        let each = self.r.verdicts().into_iter().zip(levels);
+        each.map(|((name, verdict), level)| (name, level, verdict))
+            .collect()
     }
 
     fn sure(&self) -> String {

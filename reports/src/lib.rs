@@ -57,6 +57,8 @@ pub mod summary;
 mod terminal;
 pub mod text;
 mod timeline;
+#[doc(hidden)]
+pub mod together;
 mod told;
 mod verdict_file;
 

@@ -431,7 +431,7 @@ impl Report {
         if !self.findings.is_empty() {
             title.push_str(" — ");
             title.push_str(&crate::number::count(
-                self.findings.len() as u64,
+                self.bugs().len() as u64,
                 "finding",
                 "findings",
             ));
@@ -491,16 +491,7 @@ fn view<O: Codec>(
         took: Nanos(u64::try_from(check.took.as_nanos()).unwrap_or(u64::MAX)),
     };
     match in_own_values(check.verdict, history.stand_ins()) {
-        Verdict::Pass(evidence) => {
-            view.evidence = Evidence {
-                counts: evidence
-                    .counts
-                    .into_iter()
-                    .map(|(what, n)| (inert(&what, VALUE), n))
-                    .collect(),
-                notes: evidence.notes.iter().map(|n| inert(n, PROSE)).collect(),
-            };
-        }
+        Verdict::Pass(evidence) => view.evidence = clean_evidence(evidence),
         Verdict::Fail(found) => {
             view.conclusion = Conclusion::Fail;
             for finding in found {
@@ -545,7 +536,15 @@ fn in_own_values(mut verdict: Verdict, table: &history::StandIns) -> Verdict {
     verdict
 }
 
-fn clean_cause(cause: &Cause) -> Cause {
+pub(crate) fn clean_evidence(evidence: Evidence) -> Evidence {
+    let counts = evidence.counts.into_iter();
+    Evidence {
+        counts: counts.map(|(what, n)| (inert(&what, VALUE), n)).collect(),
+        notes: evidence.notes.iter().map(|n| inert(n, PROSE)).collect(),
+    }
+}
+
+pub(crate) fn clean_cause(cause: &Cause) -> Cause {
     Cause {
         code: inert(&cause.code, VALUE),
         text: inert(&cause.text, PROSE),
@@ -553,16 +552,16 @@ fn clean_cause(cause: &Cause) -> Cause {
     }
 }
 
+pub(crate) fn interrupted(meta: &RunMeta) -> Option<Cause> {
+    meta.interrupted.then(|| Cause {
+        code: "interrupted".to_owned(),
+        text: "the run was stopped early; everything recorded until then was checked".to_owned(),
+        remedy: "run it again, and let it finish".to_owned(),
+    })
+}
+
 fn causes(checks: &[CheckView], meta: &RunMeta) -> Vec<Cause> {
-    let mut causes = Vec::new();
-    if meta.interrupted {
-        causes.push(Cause {
-            code: "interrupted".to_owned(),
-            text: "the run was stopped early; everything recorded until then was checked"
-                .to_owned(),
-            remedy: "run it again, and let it finish".to_owned(),
-        });
-    }
+    let mut causes = Vec::from_iter(interrupted(meta));
     if checks.is_empty() {
         causes.push(Cause {
             code: "coverage/no-checks".to_owned(),

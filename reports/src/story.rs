@@ -146,7 +146,7 @@ fn result(report: &Report) -> String {
             format!("No violation was found, but that means little here: {why}.{errors}")
         }
         Conclusion::Fail => {
-            let n = report.findings.len();
+            let n = report.bugs().len();
             let Some(first) = report.findings.first() else {
                 return String::new();
             };

@@ -39,7 +39,7 @@ pub fn pages(runs: &[Told<'_>]) -> String {
             head(&mut page, report);
             let tail = tail(report);
             page.keep(&tail);
-            let all = report.findings.iter().map(|view| (report, view));
+            let all = report.bugs().into_iter().map(|it| (report, it.0));
             findings(&mut page, &all.collect::<Vec<_>>(), None);
             page.push_kept(&tail);
         }
@@ -225,7 +225,7 @@ fn many(page: &mut Page, runs: &[Told<'_>]) {
             Told::Judged(report) => Some(*report),
             Told::Broken(_) => None,
         })
-        .flat_map(|report| report.findings.iter().map(move |view| (report, view)))
+        .flat_map(|report| report.bugs().into_iter().map(move |it| (report, it.0)))
         .collect();
     findings(page, &all, Some(|report| report.meta.case()));
     page.push(&format!("\n<sub>{GLOSS}</sub>\n"));

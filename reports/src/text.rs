@@ -25,11 +25,20 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
         out.push('\n');
         wrap(&mut out, sentence, 2, style);
     }
-    for view in report.findings.iter().take(MAX_FINDINGS) {
+    let bugs = report.bugs();
+    for (view, echoes) in bugs.iter().take(MAX_FINDINGS) {
         out.push('\n');
         finding(&mut out, report, view, style);
+        for echo in echoes {
+            wrap(
+                &mut out,
+                &format!("Also seen by {}", report.echo(echo)),
+                INDENT,
+                style,
+            );
+        }
     }
-    let more = report.findings.len().saturating_sub(MAX_FINDINGS);
+    let more = bugs.len().saturating_sub(MAX_FINDINGS);
     if more > 0 {
         out.push_str(&format!("\n  + {more} more: {}\n", all(&report.meta)));
     }
@@ -89,7 +98,7 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
 pub fn card(report: &Report, number: usize, style: Style) -> Option<String> {
     let view = report.findings.iter().find(|f| f.number == number)?;
     let mut out = String::new();
-    title(&mut out, view, style);
+    title(&mut out, report, view, style);
     explanation(&mut out, report, view, style);
 
     out.push('\n');
@@ -196,7 +205,7 @@ fn headline(out: &mut String, report: &Report, style: Style) {
     out.push_str(&style.ink(Ink::Verdict(report.conclusion), &word));
     out.push_str(&format!("  {}", style.ink(Ink::Bold, &report.case())));
     let mut facts = Vec::new();
-    match report.findings.len() {
+    match report.bugs().len() {
         0 if report.conclusion == Conclusion::Pass => facts.push(format!(
             "no violation found in {}",
             crate::states::tried(report).unwrap_or_else(|| count(
@@ -231,15 +240,23 @@ fn headline(out: &mut String, report: &Report, style: Style) {
     out.push('\n');
 }
 
-fn title(out: &mut String, view: &FindingView, style: Style) {
+fn title(out: &mut String, report: &Report, view: &FindingView, style: Style) {
     let f = &view.finding;
+    let workload = report
+        .workload_of(view.number)
+        .map(|it| format!(" in {it}"));
     out.push_str(&format!(
         "  {}  {}   {}\n",
         view.number,
         style.ink(Ink::Verdict(Conclusion::Fail), &f.title),
         style.ink(
             Ink::Dim,
-            &format!("{} [{}]", property::violated(&f.property), f.code)
+            &format!(
+                "{}{} [{}]",
+                property::violated(&f.property),
+                workload.unwrap_or_default(),
+                f.code
+            )
         )
     ));
 }
@@ -255,7 +272,7 @@ fn explanation(out: &mut String, report: &Report, view: &FindingView, style: Sty
 }
 
 fn finding(out: &mut String, report: &Report, view: &FindingView, style: Style) {
-    title(out, view, style);
+    title(out, report, view, style);
     explanation(out, report, view, style);
     let during: Vec<&str> = view.during.iter().map(|d| d.sentence.as_str()).collect();
     match during.as_slice() {
@@ -389,14 +406,14 @@ fn checks_line(report: &Report, style: Style) -> String {
         return "none".to_owned();
     }
     report
-        .checks
-        .iter()
-        .map(|c| {
-            let word = match c.conclusion {
+        .verdicts()
+        .into_iter()
+        .map(|(name, conclusion)| {
+            let word = match conclusion {
                 Conclusion::Fail => "FAIL",
                 other => other.word(),
             };
-            format!("{} {}", c.name, style.ink(Ink::Verdict(c.conclusion), word))
+            format!("{name} {}", style.ink(Ink::Verdict(conclusion), word))
         })
         .collect::<Vec<_>>()
         .join(" · ")

@@ -101,7 +101,7 @@ pub(crate) struct RunArgs {
     #[command(flatten)]
     pub(crate) embedded: EmbeddedFlags,
 
-    /// Workload to run, such as register, bank or list-append; `schism list workloads` shows all.
+    /// Workload to run, such as register or bank, or several at once, as in register+bank; `schism list workloads` shows all.
     #[arg(long, value_name = "WORKLOAD", help_heading = "Workload")]
     pub(crate) workload: Option<String>,
     /// Consistency level that the target must provide. Default: what it promises with its settings.

@@ -81,7 +81,8 @@ pub(crate) enum Listed {
     schism show latest-fail/1           its first finding, with every call of the proof
     schism show latest-fail/op/27413    one call of a proof: its time, its node, the active faults")]
 pub(crate) struct ShowArgs {
-    /// A run; RUN/1 for its first finding; or RUN/op/N for the call with this number in a proof.
+    /// A run; RUN/1 for its first finding; or RUN/op/N for the call with this number in a proof. Of several workloads, name
+    /// one: RUN/op/watch/N.
     #[arg(default_value = "latest", allow_hyphen_values = true)]
     pub(crate) what: String,
     /// Print one JSON object on standard output.

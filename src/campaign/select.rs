@@ -63,7 +63,9 @@ impl Expr {
         match self {
             Self::Is(field, pattern) => match field {
                 Field::Case => is_called(pattern, &case.case, &case.faults),
-                Field::Workload => matches(pattern, case.workload),
+                Field::Workload => {
+                    (case.config.all_workloads().iter()).any(|it| matches(pattern, it))
+                }
                 Field::Target => matches(pattern, &case.config.target.adapter),
                 Field::Fault => {
                     let named = std::iter::once(&case.faults);

@@ -16,6 +16,7 @@ use crate::{
     args::{ExportArgs, ExportTo, ReadingArgs},
     commands::check,
     output::terminal::Terminal,
+    recorded::together,
 };
 
 /// Runs `schism export`: reads the history from a file or from a stored run, and writes it in the requested format.
@@ -26,16 +27,26 @@ pub(crate) fn export(args: &ExportArgs, terminal: &Terminal) -> Result<Exit, Fai
         file(path, told, &args.reading, terminal)?
     } else {
         let dir = terminal.store()?.resolve(&args.what)?;
-        if let Some(option) = args.reading.given() {
+        let (first, mut others) = (
+            Record::read(dir.path())?.meta.workload,
+            args.reading.clone(),
+        );
+        let has_several = dir.path().join(together::FILE).exists();
+        let named = others.workload.take_if(|_| has_several);
+        if has_several && named.is_none() {
+            return Err(Failure::usage(
+                "this run has several workloads, each with its own history; choose one with --workload",
+            ));
+        }
+        if let Some(option) = others.given() {
             return Err(Failure::usage(format!(
                 "{option} works only with files: a run already records this information"
             )));
         }
-        let workload = Record::read(dir.path())?.meta.workload;
-        let subject = subject::named(&workload)?;
+        let subject = subject::named(named.as_ref().unwrap_or(&first))?;
         Source::open(
             subject,
-            &subject::record::journal(dir.path()),
+            &subject::record::journal(&together::place(dir.path(), &first, subject.name)?),
             &Reading::default(),
             terminal,
         )?

@@ -14,7 +14,7 @@ use subject::{
 use crate::{
     commands::{check, export},
     output::terminal::Terminal,
-    publish::rejudge::no_finding,
+    publish::rejudge::{self, no_finding},
 };
 
 /// Writes the calls of finding `number` to the file `to`, reads them back, and checks them as if they were a whole history.
@@ -26,6 +26,11 @@ pub(super) fn minimal(
     to: &Path,
     terminal: &Terminal,
 ) -> Result<(), Failure> {
+    if let Some(workload) = judged.report.workload_of(number) {
+        let own =
+            rejudge::of_workload(&terminal.store()?.resolve(what)?, workload, None, terminal)?;
+        return minimal(what, &own, number, to, terminal);
+    }
     let Judged {
         report,
         subject,

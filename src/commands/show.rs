@@ -6,20 +6,26 @@ use reports::{VerdictFile, text};
 use runner::store::{RunDir, VERDICT};
 use subject::{
     exit::{Exit, Failure},
+    record::Record,
     revisions,
 };
 
-use crate::{args::ShowArgs, output::terminal::Terminal, publish::rejudge, recorded::receivers};
+use crate::{
+    args::ShowArgs,
+    output::terminal::Terminal,
+    publish::rejudge,
+    recorded::{receivers, together},
+};
 
 /// The part of a run to show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Part {
+enum Part<'a> {
     /// The result of the whole run.
     Whole,
     /// The finding with this number.
     Finding(usize),
-    /// The call with this number in the recorded history.
-    Op(u64),
+    /// The call with this number in the recorded history, or in that of the named workload.
+    Op(Option<&'a str>, u64),
 }
 
 /// Prints the requested part.
@@ -29,26 +35,37 @@ pub(crate) fn show(args: &ShowArgs, terminal: &Terminal) -> Result<Exit, Failure
     if let (Part::Whole, Some(ended)) = (part, rejudge::broken(&dir)) {
         return tell_broken(&dir, &ended.error, args.json, terminal);
     }
+    let (mut focus, mut place, mut named) = (None, dir.path().to_owned(), None);
+    if let Part::Op(workload, number) = part {
+        (focus, named) = (Some(number), workload);
+        if let Some(workload) = workload {
+            place = together::place(
+                dir.path(),
+                &Record::read(dir.path())?.meta.workload,
+                workload,
+            )?;
+        } else if dir.path().join(together::FILE).exists() {
+            return Err(Failure::usage(format!(
+                "{run} has several workloads, each with its own calls; name one: schism show {run}/op/WORKLOAD/{number}"
+            )));
+        }
+    }
     // Run the checkers on the recorded history again instead of reading the stored result, which may come from another version of
     // schism. Checking is cheap, unless the run is long.
-    let focus = if let Part::Op(number) = part {
-        Some(number)
-    } else {
-        None
+    let is_long = subject::long::speed(dir.path()).is_some() && dir.path().join(VERDICT).exists();
+    let judged = match named {
+        Some(workload) => rejudge::of_workload(&dir, workload, focus, terminal)?,
+        None if is_long => super::report::of_run(&dir, focus, terminal)?,
+        None => rejudge::told(&dir, None, focus, terminal)?,
     };
-    let judged =
-        match subject::long::speed(dir.path()).is_some() && dir.path().join(VERDICT).exists() {
-            true => super::report::of_run(&dir, focus, terminal)?,
-            false => rejudge::told(&dir, None, focus, terminal)?,
-        };
     let report = &judged.report;
     let style = terminal.report_style();
     match part {
-        Part::Op(number) => {
+        Part::Op(_, number) => {
             let op = judged.history.op(report, number);
             let mut op = op.map_err(|e| Failure::usage(format!("{run}: {e}")))?;
-            op.name_receivers(report, &receivers::of(dir.path(), op.beside.iter()));
-            op.revision = op.completed.and_then(|at| revisions::find(dir.path(), at));
+            op.name_receivers(report, &receivers::of(&place, op.beside.iter()));
+            op.revision = op.completed.and_then(|at| revisions::find(&place, at));
             terminal.print(&match args.json {
                 true => format!(
                     "{}\n",
@@ -109,13 +126,15 @@ fn tell_broken(
 
 /// Splits an argument into run and part: `latest/op/27413` is call 27413 of the run `latest`. The proof of a finding shows call
 /// numbers in its first column.
-fn part(what: &str) -> Result<(&str, Part), Failure> {
+fn part(what: &str) -> Result<(&str, Part<'_>), Failure> {
     if !Path::new(what).is_dir()
         && let Some((run, number)) = what.rsplit_once("/op/")
     {
+        let named = number.split_once('/');
+        let (workload, number) = named.map_or((None, number), |it| (Some(it.0), it.1));
         let digits = number.replace([',', '_'], "");
         return match digits.parse() {
-            Ok(number) => Ok((run, Part::Op(number))),
+            Ok(number) => Ok((run, Part::Op(workload, number))),
             Err(_) => Err(Failure::usage(format!(
                 "{number:?} is not the number of a call; the numbers are in the first column of a finding's proof: schism show {run}/1"
             ))),
@@ -135,9 +154,16 @@ mod tests {
     fn a_run_a_finding_and_a_call_are_told_apart() {
         assert_eq!(part("latest").unwrap(), ("latest", Part::Whole));
         assert_eq!(part("latest/2").unwrap(), ("latest", Part::Finding(2)));
-        assert_eq!(part("-2/op/27413").unwrap(), ("-2", Part::Op(27_413)));
+        assert_eq!(part("-2/op/27413").unwrap(), ("-2", Part::Op(None, 27_413)));
         // Proofs print numbers with a thousands separator.
-        assert_eq!(part("ab/op/27,413").unwrap(), ("ab", Part::Op(27_413)));
+        assert_eq!(
+            part("ab/op/27,413").unwrap(),
+            ("ab", Part::Op(None, 27_413))
+        );
+        assert_eq!(
+            part("ab/op/watch/7").unwrap(),
+            ("ab", Part::Op(Some("watch"), 7))
+        );
         let wrong = part("latest/op/x").unwrap_err();
         assert!(
             wrong.message.contains("schism show latest/1"),

@@ -7,7 +7,7 @@ target:
 cluster:                 # { lab: 5 }, or { nodes: [db1, db2, db3], ssh: { user: admin } }, or { compose: docker-compose.yml }
   lease: 15s             # if schism dies, each node undoes its own faults after this time
 
-workload: register       # the workload to run; schism list workloads shows all
+workload: register       # the workload to run, or several at once, as in register+set-full; schism list workloads shows all
 
 faults: [partition, kill, pause]   # on a single node, without partition
 schedule: overlapping    # overlapping, one-at-a-time, mix, search, crashes, story; or { sequence: [...] }, { script: [...] }, { quiet: {...} }
@@ -15,7 +15,7 @@ schedule: overlapping    # overlapping, one-at-a-time, mix, search, crashes, sto
 run:
   time: 60s
   concurrency: 4n        # number of clients; 4n means four per node
-  rate: 1000/s           # calls to start per second, or unlimited
+  rate: 1000/s           # calls to start per second, or unlimited; several workloads share them
   reads: 0.5             # the share of reads in register, set-full, counter and bank, and of read steps in transactions
   op_timeout: 5s
   settle: 15s            # how long the cluster may take to recover after all faults are healed

@@ -52,7 +52,7 @@ impl Visitor<'_> for LevelOf {
     }
 }
 
-/// The name of a workload that can be run. Its aliases are accepted, too.
+/// The name of a workload that can be run. Of several that run at once, it is the first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct WorkloadName(pub(crate) &'static str);
 
@@ -64,13 +64,39 @@ impl Default for WorkloadName {
 
 impl<'de> Deserialize<'de> for WorkloadName {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let text = String::deserialize(from)?;
-        let named = subject::named(&text).ok();
-        match named.filter(|subject| subject.is_driven()) {
-            Some(subject) => Ok(Self(subject.name)),
-            None => Err(D::Error::unknown_variant(&text, subject::driven())),
+        struct Text;
+        impl Visitor<'_> for Text {
+            type Value = WorkloadName;
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("a workload, or several that run at once, such as register+set-full")
+            }
+            fn visit_str<E: de::Error>(self, text: &str) -> Result<WorkloadName, E> {
+                workloads_in(text).map(|all| WorkloadName(all[0]))
+            }
         }
+        from.deserialize_str(Text)
     }
+}
+
+/// Returns the words of a text such as `register+watch`.
+pub(super) fn words_in(text: &str) -> impl Iterator<Item = &str> {
+    text.split(['+', ',']).map(str::trim)
+}
+
+/// Returns the workloads that such a text names, also by their aliases. There is at least one.
+pub(super) fn workloads_in<E: de::Error>(text: &str) -> Result<Vec<&'static str>, E> {
+    let mut all = Vec::new();
+    for word in words_in(text) {
+        let named = subject::named(word).ok().filter(|it| it.is_driven());
+        let name = named
+            .ok_or_else(|| E::unknown_variant(word, subject::driven()))?
+            .name;
+        if all.contains(&name) {
+            return Err(E::custom(format!("{name} appears twice")));
+        }
+        all.push(name);
+    }
+    Ok(all)
 }
 
 /// The settings of workloads, by name.

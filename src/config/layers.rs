@@ -258,7 +258,7 @@ impl Layers {
             self.cut_clients()?;
         }
         self.add_sets(&args.set)?;
-        // These flags are settings of the workload. They come last, because `--set` or the target may choose another workload.
+        // These flags are settings of the first workload. They come last, because `--set` or the target may choose another workload.
         let mut suited = self.clone();
         suited.suit_target();
         let WorkloadName(workload) = suited.config()?.workload;
@@ -350,6 +350,11 @@ impl Layers {
             Failure::usage(format!("{}: target.at: {why}", layers.origin("target.at")))
         })?;
         config.unset = unset;
+        let named = layers.tree["workload"]
+            .as_str()
+            .unwrap_or(config.workload.0);
+        let all = super::keyed::workloads_in::<serde_yaml::Error>(named);
+        config.beside = all.map_err(|e| Failure::usage(e.to_string()))?.split_off(1);
         (config.origins, config.file) = (layers.origins, layers.file);
         config.source = NodeSource::of(&config);
         Ok(config)

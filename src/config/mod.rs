@@ -31,6 +31,7 @@ mod suited;
 mod supervised;
 mod target;
 mod target_keys;
+mod together;
 mod url;
 mod values;
 
@@ -86,8 +87,11 @@ pub(crate) struct Config {
     /// The file that has the cases and the profiles.
     #[serde(skip)]
     pub(crate) file: Option<PathBuf>,
-    /// The workload.
+    /// The workload, or the first of several.
     pub(crate) workload: WorkloadName,
+    /// The workloads that run beside it.
+    #[serde(skip)]
+    pub(crate) beside: Vec<&'static str>,
     /// The settings of each workload.
     pub(crate) workloads: Workloads,
     /// The faults to inject.
@@ -514,7 +518,8 @@ impl Config {
                 return bad(path, "must be at least 1".to_owned());
             }
         }
-        self.misfit().map_or(Ok(()), |(path, why)| bad(path, why))
+        let misfit = self.cannot_share().or_else(|| self.misfit());
+        misfit.map_or(Ok(()), |(path, why)| bad(path, why))
     }
 }
 

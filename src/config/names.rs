@@ -17,7 +17,7 @@ impl Config {
             _ => registry::name_of(&target.adapter),
         };
         let variant = variant.filter(|variant| *variant != name);
-        let parts = [Some(self.workload.0.to_owned()), Some(name), variant];
+        let parts = [Some(self.workloads_text()), Some(name), variant];
         let parts: Vec<String> = parts.into_iter().flatten().collect();
         safe_name(&files::secrets::text(&parts.join("-")))
     }

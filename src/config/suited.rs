@@ -91,7 +91,8 @@ fn has_one_node(config: &Config) -> bool {
 /// for a counter with subtractions.
 pub(super) fn with_subtractions(tree: &mut Value) {
     let Value::Mapping(whole) = tree else { return };
-    if whole.get("workload").and_then(Value::as_str) != Some("pn-counter") {
+    let named = whole.get("workload").and_then(Value::as_str);
+    if super::keyed::words_in(named.unwrap_or_default()).all(|it| it != "pn-counter") {
         return;
     }
     let mut within = whole;

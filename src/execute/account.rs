@@ -29,7 +29,9 @@ const CROWDED: usize = 3;
 /// Returns the account of a configuration, with its workload, steps and faults.
 pub(crate) fn asked(config: &Config, layers: &Layers) -> Account {
     let mut account = Account::default();
-    account.ask(Sort::Workload, config.workload.0, true);
+    for name in config.all_workloads() {
+        account.ask(Sort::Workload, name, true);
+    }
     let is_named = layers.is_chosen("faults");
     let Some(steps) = steps(config) else {
         for track in &config.faults.0 {

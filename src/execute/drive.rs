@@ -30,7 +30,7 @@ use super::{
     recover::{Driven, recover},
     search,
     stage::Stage,
-    story,
+    story, together,
 };
 use crate::{
     cluster::namespaces::Space,
@@ -68,6 +68,8 @@ pub(crate) struct Ready {
     pub(crate) settings: Settings,
     /// The workload's operations that the target does not support. They are determined after the target has started.
     pub(crate) lacks: Lacks,
+    /// The further workloads, once the target is prepared for them.
+    pub(crate) beside: Vec<together::Prepared>,
     /// What the run is asked for.
     pub(crate) asked: Account,
 }
@@ -190,8 +192,8 @@ async fn drive(
     stop: StopToken,
 ) -> Result<Driven, Failure> {
     let asked = ready.asked.clone();
-    let (stage, mut clients) = Stage::open(ready, sight, clock, &ui, stop).await?;
-    let follower = ui.follow(&stage.counters);
+    let (stage, mut clients, further) = Stage::open(ready, sight, clock, &ui, stop).await?;
+    let follower = ui.follow(&stage.all_counters);
     ui.phase("workload", stage.time());
     let playing = async {
         unprepared.map_or(Ok(()), Err)?;
@@ -209,11 +211,13 @@ async fn drive(
             Schedule::Crashes(_) => unreachable!("crash states have no live cluster"),
         }
     };
+    let mut worked = Vec::new();
+    let playing = together::beside(&stage, playing, further, &mut worked);
     let played = stage.watching(playing).await;
-    let mut driven = recover(&stage, played, clients).await;
+    let mut driven = recover(&stage, played, together::all(clients, worked)).await;
     let unclosed = account::close(&stage, asked).err();
     driven.broken.extend(unclosed.map(|it| it.message));
     drop(follower);
-    ui.progress(&stage.counters.snapshot());
+    ui.progress(&crate::output::ui::sum(&stage.all_counters));
     Ok(driven)
 }

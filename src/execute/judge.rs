@@ -9,7 +9,7 @@ use subject::{exit::Failure, judge::Circumstances};
 use crate::{
     process::{bug_report, signals::Signals},
     publish::pages,
-    recorded::{causes, receivers},
+    recorded::{causes, together::Parts},
 };
 
 /// Checks the recorded history, and returns the report. Also returns a message if some results could not be written to disk.
@@ -24,14 +24,16 @@ pub(super) fn judge(
     let work = move || {
         let judged = bug_report::caught(|| {
             bug_report::fail_point("check");
-            let closed = circumstances.health.closed.clone();
-            let judged = subject::run(run.path(), circumstances)?;
-            let account = closed
-                .get()
-                .map_or(Ok(()), |it| super::account::write(&run, it));
-            let unwritten = pages::minimal(&run, &judged).err().or(account.err());
+            let parts = Parts::judge(run.path(), circumstances)?;
+            let minimal = parts
+                .each
+                .iter()
+                .try_for_each(|it| pages::minimal(&run, it));
+            let account =
+                (parts.account.as_ref()).map_or(Ok(()), |it| super::account::write(&run, it));
+            let unwritten = minimal.err().or(account.err());
             Ok((
-                causes::told(run.path(), receivers::told(run.path(), judged.report)),
+                causes::told(run.path(), parts.joined().report),
                 unwritten.map(|failure| failure.message),
             ))
         });

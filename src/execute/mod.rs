@@ -7,6 +7,7 @@
 //! `order` describes the requested run. `releases` fetches the server, `provision` creates or finds the nodes, and `refuse` rejects workloads and faults that cannot
 //! work with the target. `start` starts the system, `drive` runs the workload and the faults, and `heal` undoes the faults.
 //! `patience` and `overload` say how long `heal` waits, and whether the machine was too busy. `watch` records what happens to the nodes meanwhile, and `whereabouts` where their data is. `judge` checks the records, and `seal` writes the verdict of a run that ended early.
+//! `together` runs further workloads beside the first.
 //! `account` enters what the run is asked for, and says what has become of its steps and faults.
 //! With `schedule: crashes`, the module `crashes` takes the place of `start`, `drive` and `heal`.
 //!
@@ -46,6 +47,7 @@ mod start;
 mod story;
 pub(crate) mod survey;
 mod sweep;
+mod together;
 mod watch;
 pub(crate) mod whereabouts;
 
@@ -311,6 +313,7 @@ fn deploy(
     let ready = Ready {
         settings: settings.expect("every workload that the target supports has settings"),
         lacks: kit::Lacks::default(),
+        beside: Vec::new(),
         config,
         seed,
         meta,
@@ -362,7 +365,8 @@ fn attempt(
     if entry.has_own_calls() {
         let path = Path::new(&config.target.adapter);
         let file = config::read_adapter(path)?;
-        if !tested_adapters::is_noted(terminal.runs(), path, &file, config.workload.0) {
+        let is_tested = |name| tested_adapters::is_noted(terminal.runs(), path, &file, name);
+        if !config.all_workloads().into_iter().all(is_tested) {
             ui.note(&format!(
                 "{} has not passed its tests in its current form; to test it: schism adapter test {}",
                 file.name,

@@ -151,8 +151,6 @@ fn meta(
         let settings = workload.settings.to_yaml(&settings);
         settings.get("keys")?.as_u64()
     });
-    let usual = || Some((subject?.expects)()[0]);
-    let expected = config.expect.of(config.workload);
     RunMeta {
         schema: reports::META_SCHEMA,
         run: dir.id(),
@@ -165,11 +163,7 @@ fn meta(
         target_version: None,
         nodes: known.nodes.clone(),
         keys: size,
-        expectation: expected
-            .or(known.promise)
-            .or_else(usual)
-            .unwrap_or_default()
-            .to_owned(),
+        expectation: config.level(config.workload.0, known.promise).to_owned(),
         seed: Some(seed_text(seed)),
         started: Some(started),
         argv: argv.to_vec(),

@@ -70,18 +70,29 @@ pub(super) fn unsupported(system: &dyn System, refusals: &[Refusal]) -> Failure 
     ))
 }
 
-/// Refuses a workload that the target does not serve.
+/// Refuses a workload that the target does not serve, and workloads that would use each other's data.
 pub(super) fn unserved(config: &Config, service: &kit::Service) -> Result<(), Failure> {
-    let name = config.workload.0;
-    let workload = subject::named(name)?.workload;
-    if workload.is_some_and(|asked| asked.driven.is_served_by(service)) {
-        return Ok(());
+    let (all, system) = (config.all_workloads(), service.system().name());
+    for (at, name) in all.iter().enumerate() {
+        let workload = subject::named(name)?.workload;
+        if !workload.is_some_and(|asked| asked.driven.is_served_by(service)) {
+            return Err(Failure::usage(format!(
+                "{system} does not serve the workload {name}; it serves {}; nothing was deployed",
+                service.workloads().join(", ")
+            )));
+        }
+        if let Some(other) = all[..at].iter().find(|it| !service.keeps_apart(it, name)) {
+            let hint = match crate::registry::is_adapter(&config.target.adapter) {
+                true => ", or put {space} into their requests",
+                false => "",
+            };
+            return Err(Failure::usage(format!(
+                "{other} and {name} cannot run at once, because {system} does not keep their data apart; list them under `cases`{hint}; \
+                 nothing was deployed"
+            )));
+        }
     }
-    Err(Failure::usage(format!(
-        "{} does not serve the workload {name}; it serves {}; nothing was deployed",
-        service.system().name(),
-        service.workloads().join(", ")
-    )))
+    Ok(())
 }
 
 /// Refuses a schedule that waits for a leader which the system does not name.

@@ -15,7 +15,8 @@ use super::silence::FirstFault;
 
 /// An observer of faults that tells the clients which nodes a partition cuts off. It also records the time of the first fault.
 pub(super) struct Sides {
-    pub(super) cut_off: CutOff,
+    /// One for each workload.
+    pub(super) cut_off: Vec<CutOff>,
     pub(super) names: Nodes,
     pub(super) layout: control::Layout,
     pub(super) in_force: Mutex<BTreeSet<FaultId>>,
@@ -45,7 +46,7 @@ impl Sides {
         for node in event.sides.iter().filter(few).flatten() {
             let known = self.names.iter().find(|(_, name)| name == node);
             if let Some((id, _)) = known {
-                say(&self.cut_off, id);
+                self.cut_off.iter().for_each(|it| say(it, id));
             }
         }
     }

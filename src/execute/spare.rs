@@ -13,7 +13,7 @@ use crate::{config::Config, registry};
 pub(super) fn names(config: &Config, runs: &Path) {
     let target = &config.target;
     spare(&registry::name_of(&target.adapter));
-    spare(config.workload.0);
+    config.all_workloads().into_iter().for_each(spare);
     target.login.user.iter().for_each(|user| spare(user));
     for path in [runs, Path::new(&target.adapter)] {
         spare(

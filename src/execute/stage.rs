@@ -25,6 +25,7 @@ use super::{
     drive::Ready,
     sides::Sides,
     silence::{self, FirstFault},
+    together,
     watch::Watch,
 };
 use crate::{config::Config, output::ui::Ui, process::bug_report, recorded::logs};
@@ -39,7 +40,10 @@ pub(super) struct Stage {
     pub(super) seed: u64,
     pub(super) injector: Arc<Injector>,
     pub(super) watch: Watch,
+    /// The calls of the first workload.
     pub(super) counters: Counters,
+    /// Those of each workload.
+    pub(super) all_counters: Vec<Counters>,
     pub(super) sifted: Sifted,
     /// The time that the system may take to recover.
     pub(super) settle: Duration,
@@ -64,26 +68,26 @@ pub(super) struct Played {
 }
 
 impl Stage {
-    /// Creates the clients and the injector, and heals what earlier runs have left.
+    /// Creates the injector and the clients, those of the first workload and those of the others. Heals what earlier runs have left.
     pub(super) async fn open(
         ready: Ready,
         sight: Sight,
         clock: RunClock,
         ui: &Arc<Ui>,
         stop: StopToken,
-    ) -> Result<(Arc<Self>, Box<dyn AnyClients>), Failure> {
+    ) -> Result<(Arc<Self>, Box<dyn AnyClients>, Vec<Box<dyn AnyClients>>), Failure> {
         let (config, service, nodes) = (ready.config, ready.service, ready.cluster.members());
         let (counters, enough, sifted) = (Counters::new(), StopToken::new(), Sifted::default());
         let settle = settle(&config, &service);
-        let asked = subject::named(config.workload.0)?.workload;
-        let clients = asked.expect("a runnable workload").driven.open(Setup {
+        let listener = ui.clone() as Arc<dyn Listener>;
+        let setup = || Setup {
             service: &service,
             settings: &ready.settings,
-            lacks: ready.lacks,
+            lacks: ready.lacks.clone(),
             seed: ready.seed,
             expect: &ready.meta.expectation,
             clients: config.run.concurrency.of(nodes.len()),
-            rate: config.run.rate,
+            rate: config.rate_of_each(),
             reads: config.run.reads,
             time: config.run.time.0,
             settle,
@@ -92,16 +96,20 @@ impl Stage {
             clock,
             dir: &ready.dir,
             counters: &counters,
-            ui: &(ui.clone() as Arc<dyn Listener>),
+            ui: &listener,
             fail_fast: config.run.fail_fast.then(|| enough.clone()),
             long_after: config.run.long_after.saturating_mul(1_000_000),
             sifted: sifted.clone(),
             past: None,
-        })?;
+        };
+        let clients = together::driven(config.workload.0)?.open(setup())?;
+        let (further, mut all_counters) = together::open(&config, &ready.beside, &setup)?;
+        all_counters.insert(0, counters.clone());
+        further.iter().for_each(|it| it.hush_by(clients.hush()));
         let watch = watch(&config, &service, (&ready.dir, &ready.cluster, clock), ui);
         let first_fault = FirstFault::default();
         let sides = Sides {
-            cut_off: clients.cut_off(),
+            cut_off: Vec::from_iter(further.iter().chain([&clients]).map(|it| it.cut_off())),
             names: Nodes::new(nodes.iter().map(|it| &it.name)),
             layout: ready.cluster.layout().quorums(),
             in_force: Mutex::default(),
@@ -144,6 +152,7 @@ impl Stage {
             config,
             watch,
             counters,
+            all_counters,
             sifted,
             settle,
             stop,
@@ -151,7 +160,7 @@ impl Stage {
             service,
             first_fault,
         };
-        Ok((Arc::new(stage), clients))
+        Ok((Arc::new(stage), clients, further))
     }
 
     /// Returns the positions of the nodes that get the calls for `nodes`: those of them that serve clients, or else those of the `rest`.

@@ -214,13 +214,8 @@ fn start(
     if let Some(space) = &ready.space {
         space.keep_in(&ready.dir)?;
     }
-    let asked = subject::named(ready.config.workload.0)?.workload;
-    let asked = asked.expect("the configuration names a workload that schism can run");
-    ready.lacks = match asked
-        .driven
-        .prepare(&ready.service, &ready.settings, cluster.members())
-    {
-        Ok(lacks) => lacks,
+    (ready.lacks, ready.beside) = match super::together::prepare(&ready) {
+        Ok(prepared) => prepared,
         Err(failure) if Lookout::new(&ready.config, &ready.service, cluster, ui)?.look()? => {
             return drive::run(ready, sight, Some(failure), ui);
         }

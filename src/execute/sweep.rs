@@ -80,6 +80,7 @@ pub(super) fn run(first: &Ready, sweep: &Sweep, ui: &Arc<Ui>) -> Result<Conclude
         Later::tell(&config, &service, &mut meta, ui);
         let ready = Ready {
             lacks: driven.prepare(&service, settings, cluster.nodes())?,
+            beside: Vec::new(),
             config,
             seed: first.seed.nth(turn),
             meta,

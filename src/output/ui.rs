@@ -66,6 +66,34 @@ struct State {
     alarms: u64,
 }
 
+/// Returns the calls of all workloads, with the latency of the first.
+pub(crate) fn sum(counters: &[Counters]) -> Snapshot {
+    let add = |sum: &mut runner::Outcomes, one: runner::Outcomes| {
+        (sum.ok, sum.fail, sum.info) = (sum.ok + one.ok, sum.fail + one.fail, sum.info + one.info);
+    };
+    let all = counters.iter().map(Counters::snapshot);
+    let sum = all.reduce(|mut sum, one| {
+        add(&mut sum.outcomes, one.outcomes);
+        (sum.at, sum.open) = (sum.at.max(one.at), sum.open + one.open);
+        for (call, outcomes) in one.by {
+            add(sum.by.entry(call).or_default(), outcomes);
+        }
+        for second in one.seconds {
+            match sum.seconds.binary_search_by_key(&second.at, |it| it.at) {
+                Ok(at) => add(&mut sum.seconds[at].outcomes, second.outcomes),
+                Err(at) => sum.seconds.insert(at, second),
+            }
+        }
+        for (class, error) in one.errors {
+            let count = error.count;
+            let entry = sum.errors.entry(class);
+            entry.and_modify(|it| it.count += count).or_insert(error);
+        }
+        sum
+    });
+    sum.unwrap_or_default()
+}
+
 impl Ui {
     /// Creates the output of a run that begins now.
     pub(crate) fn new(
@@ -399,13 +427,13 @@ impl Ui {
     }
 
     /// Keeps showing the progress until the returned value is dropped.
-    pub(crate) fn follow(self: &std::sync::Arc<Self>, counters: &Counters) -> Follower {
-        let (ui, counters) = (std::sync::Arc::clone(self), counters.clone());
+    pub(crate) fn follow(self: &std::sync::Arc<Self>, counters: &[Counters]) -> Follower {
+        let (ui, counters) = (std::sync::Arc::clone(self), counters.to_vec());
         let (stop, stopped) = std::sync::mpsc::channel::<()>();
         let thread = std::thread::spawn(move || {
             let beat = Duration::from_millis(100);
             while stopped.recv_timeout(beat) == Err(std::sync::mpsc::RecvTimeoutError::Timeout) {
-                ui.progress(&counters.snapshot());
+                ui.progress(&sum(&counters));
             }
         });
         Follower {

@@ -273,13 +273,15 @@ fn describe(config: &Config, facts: &mut Facts) {
         NodeSource::Attached => "servers that were already running",
     }
     .to_owned();
-    if let Ok(workload) = subject::named(config.workload.0) {
-        facts.load = format!(
-            "Their workload is {} ({}).",
-            workload.name,
-            workload.about.trim_end_matches('.')
-        );
-    }
+    let each = config
+        .all_workloads()
+        .into_iter()
+        .filter_map(|it| subject::named(it).ok());
+    let each = each.map(|it| format!("{} ({})", it.name, it.about.trim_end_matches('.')));
+    facts.load = format!(
+        "Their workload is {}.",
+        Vec::from_iter(each).join(" beside ")
+    );
     let Some(target) = target else {
         return;
     };

@@ -19,7 +19,7 @@ use crate::{
     args::OnUnknown,
     output::{terminal::Terminal, ui::Ui},
     publish::pages,
-    recorded::{causes, logs, receivers},
+    recorded::{causes, logs, together::Parts},
 };
 
 /// The result of a run that failed with an error before its first call to the target.
@@ -51,6 +51,32 @@ pub(crate) fn told(
     focus: Option<u64>,
     terminal: &Terminal,
 ) -> Result<Judged, Failure> {
+    let (parts, mut said) = parts(dir, found, focus, terminal)?;
+    let mut judged = parts.joined();
+    said.append(&mut judged.told);
+    judged.told = said;
+    judged.report = causes::told(dir.path(), judged.report);
+    Ok(judged)
+}
+
+/// Checks a run, and returns the result of one of its workloads, which it must have. The findings have their numbers in the run.
+pub(crate) fn of_workload(
+    dir: &RunDir,
+    workload: &str,
+    focus: Option<u64>,
+    terminal: &Terminal,
+) -> Result<Judged, Failure> {
+    let own = parts(dir, None, focus, terminal)?.0.of(workload);
+    own.ok_or_else(|| Failure::usage(format!("{} has no workload {workload}", dir.id())))
+}
+
+/// Checks each workload of a run. Also returns notes for the user.
+fn parts(
+    dir: &RunDir,
+    found: Option<Vec<Check>>,
+    focus: Option<u64>,
+    terminal: &Terminal,
+) -> Result<(Parts, Vec<String>), Failure> {
     if let Some(ended) = broken(dir) {
         return Err(Failure {
             exit: Exit::Infrastructure,
@@ -74,7 +100,7 @@ pub(crate) fn told(
         }
         meta.interrupted = true;
     }
-    let mut judged = subject::run(
+    let parts = Parts::judge(
         dir.path(),
         Circumstances {
             messages: logs::messages(dir.path(), &meta),
@@ -87,10 +113,7 @@ pub(crate) fn told(
             ..Circumstances::default()
         },
     )?;
-    said.append(&mut judged.told);
-    judged.told = said;
-    judged.report = causes::told(dir.path(), receivers::told(dir.path(), judged.report));
-    Ok(judged)
+    Ok((parts, said))
 }
 
 /// Checks a run that was stopped before it could be checked, and writes its verdict. `exit` is the exit code of the run.

@@ -44,7 +44,8 @@ pub(crate) fn gist(dir: &Path, report: &Report) -> Option<Gist> {
         Scene::read(dir, report.meta.nodes.len()),
         explained::findings(dir),
     );
-    let all = VerdictFile::new(report, 0).findings;
+    let (mut all, bugs) = (VerdictFile::new(report, 0).findings, report.bugs());
+    all.retain(|found| bugs.iter().any(|it| it.0.number == found.number));
     let seen = all.iter().map(|found| (found, scene.sighting(found)));
     let (found, seen) = seen.min_by_key(|(found, it)| {
         (

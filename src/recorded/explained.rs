@@ -8,6 +8,8 @@ use reports::VerdictFile;
 use runner::store::VERDICT;
 use subject::{health::Health, judge::Circumstances, record::Record};
 
+use super::together::Parts;
+
 /// Returns the first caveat that explains each finding, by the finding's number. If the record cannot be read, nothing is explained.
 pub(crate) fn findings(dir: &Path) -> BTreeMap<usize, Caveat> {
     read(dir).unwrap_or_default()
@@ -29,7 +31,7 @@ fn read(dir: &Path) -> Option<BTreeMap<usize, Caveat>> {
         judged: Some(verdict.judged()),
         ..Circumstances::default()
     };
-    let report = subject::run(dir, circumstances).ok()?.report;
+    let report = Parts::judge(dir, circumstances).ok()?.joined().report;
     let explained = verdict.findings.iter().filter_map(|found| {
         let caveat = caveats
             .iter()

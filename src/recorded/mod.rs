@@ -12,4 +12,5 @@ pub(crate) mod remains;
 pub(crate) mod server_settings;
 pub(crate) mod signature;
 pub(crate) mod tested_adapters;
+pub(crate) mod together;
 pub(crate) mod track_record;

@@ -171,11 +171,11 @@ impl Outcome {
             outcome.of_companions += u64::from(spares_members && !fault.nodes.is_empty());
             *outcome.strikes.entry(fault.kind.clone()).or_default() += 1;
         }
-        (outcome.calls, outcome.warnings) = (verdict.ops.total(), verdict.warnings);
+        (outcome.calls, outcome.warnings) = (verdict.ops.total(), verdict.warnings.clone());
         let window = record.meta.phases.workload;
         outcome.worked = window.map_or(Duration::ZERO, |it| it.until.since(it.from));
         outcome.findings.clone_from(&verdict.findings);
-        outcome.symptoms = symptoms(&dir, &record, verdict.findings)?;
+        outcome.symptoms = symptoms(&dir, &record, &verdict)?;
         outcome.version = record.meta.target_version;
         Ok(outcome)
     }
@@ -249,8 +249,9 @@ impl Symptom {
 pub(super) fn symptoms(
     dir: &RunDir,
     Record { faults, meta }: &Record,
-    findings: Vec<FindingEntry>,
+    verdict: &VerdictFile,
 ) -> Result<Vec<Symptom>, Failure> {
+    let findings = verdict.findings.clone();
     if findings.is_empty() {
         return Ok(Vec::new());
     }
@@ -296,7 +297,9 @@ pub(super) fn symptoms(
             signature,
         };
         let same = |other: &&mut Symptom| {
-            let is_alike = meta.workload != Watches::NAME
+            let is_of_a_watch =
+                |it: &Symptom| verdict.workload_of(it.finding.number) == Watches::NAME;
+            let is_alike = !(is_of_a_watch(other) || is_of_a_watch(&symptom))
                 || !other.signature.is_empty() && other.signature == symptom.signature;
             let both = other.is_in_history() && symptom.is_in_history() && is_alike;
             other.id == symptom.id && other.signature == symptom.signature

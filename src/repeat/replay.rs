@@ -66,6 +66,8 @@ pub(crate) struct Replay {
     pub(crate) home: PathBuf,
     /// True if a try stops as soon as a violation is detected.
     pub(crate) fast: bool,
+    /// The workload whose calls have shown the violation, if the run has several.
+    pub(super) witness: Option<String>,
     /// The chores before the violation.
     pub(super) chores: Vec<String>,
 }
@@ -166,6 +168,7 @@ impl Replay {
             told: 0,
             home: path.with_extension("shrunk.yaml"),
             fast: false,
+            witness: None,
             chores: Vec::new(),
         })
     }
@@ -208,7 +211,7 @@ impl Replay {
         }
         // A run that has recorded no caveats may be older than they are.
         let has_caveats = !Health::read(dir.path())?.caveats().is_empty();
-        let all = symptoms(&dir, &record, VerdictFile::new(&report, 0).findings)?;
+        let all = symptoms(&dir, &record, &VerdictFile::new(&report, 0))?;
         let is_meant = |it: &&Symptom| {
             it.caveat.is_none()
                 && it
@@ -254,6 +257,10 @@ impl Replay {
                 .filter(|it| it.fault == Kind::Maintenance)
                 .map(|it| it.how)
                 .collect(),
+            witness: counted
+                .iter()
+                .find_map(|it| report.workload_of(it.number))
+                .map(str::to_owned),
             name: dir.id(),
             seed: execute::choose(layers.config()?.run.seed)?,
             layers,

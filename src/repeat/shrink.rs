@@ -24,6 +24,7 @@ use nemesis::{
     Line, Time,
     story::{Step, Told, Verb},
 };
+use reports::together::AND;
 use runner::store::RunDir;
 use subject::exit::Failure;
 
@@ -34,7 +35,7 @@ use super::{
 };
 use crate::{
     cause::{Diagnosis, Need},
-    config::{CRASHES, Config},
+    config::{CRASHES, Config, Rate as CallRate},
     output::terminal::Terminal,
     publish::{
         bug::assignment,
@@ -166,6 +167,7 @@ impl<'a> Search<'a> {
         if whole.config()?.schedule.has_episodes() {
             return self.confirm(whole, None, &[]);
         }
+        let whole = &self.fewer_workloads(whole)?;
         if self.test(whole.clone(), "the whole run", Until::Measured)? {
             self.reduce(whole, whole.script()?, &[])?;
         }
@@ -185,6 +187,7 @@ impl<'a> Search<'a> {
                 .test(whole.clone(), "new recordings", Until::Measured)
                 .map(drop);
         }
+        let whole = &self.fewer_workloads(whole)?;
         if let Some(story) = whole.story() {
             if let Some(last) = guilty_episode(&story, whole.told) {
                 let mut part = whole.clone();
@@ -211,6 +214,37 @@ impl<'a> Search<'a> {
             self.reduce(whole, lines, options)?;
         }
         Ok(())
+    }
+
+    /// Returns the run with only the workloads that the violation needs. Mostly, that is the one which has shown it.
+    fn fewer_workloads(&mut self, whole: &Replay) -> Result<Replay, Stop> {
+        let (config, mut least) = (whole.config()?, whole.clone());
+        let (all, is_brief) = (config.all_workloads(), self.is_brief);
+        let witness = all.iter().find(|it| whole.witness.as_deref() == Some(**it));
+        let mut only = |kept: &[&str]| {
+            let (mut part, text) = (whole.clone(), kept.join(AND));
+            if witness.is_some_and(|it| !kept.contains(it)) {
+                return Ok(false);
+            }
+            part.set("workload", text.as_str())?;
+            // Each workload keeps its own rate.
+            if let CallRate::PerSecond(each) = config.rate_of_each() {
+                part.set("run.rate", format!("{}/s", each * kept.len() as f64))?;
+            }
+            // A story cannot steer every workload.
+            let is_kept = part.config().is_ok()
+                && self.test(part.clone(), &format!("only {text}"), Until::Decided)?;
+            if is_kept {
+                least = part;
+            }
+            Ok::<_, Stop>(is_kept)
+        };
+        if all.len() > 1 && !is_brief && !witness.map_or(Ok(false), |it| only(&[it]))? {
+            let needs_more = |kept: &[&str]| witness.is_some() && kept.len() == 1;
+            let (_, stop) = smallest(all.clone(), |kept| Ok(!needs_more(kept) && only(kept)?));
+            stop.map_or(Ok::<_, Stop>(()), Err)?;
+        }
+        Ok(least)
     }
 
     fn reduce(&mut self, whole: &Replay, lines: Vec<Line>, options: &[String]) -> Result<(), Stop> {

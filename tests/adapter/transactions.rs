@@ -55,3 +55,16 @@ fn the_drill_finds_a_write_without_a_commit_and_a_lost_commit_that_counts_as_fai
         assert_eq!(drill.expect("the drill")["mark"], mark, "{ended:?}");
     }
 }
+
+#[test]
+#[ignore = "needs python3"]
+fn workloads_run_at_once_only_in_spaces_of_their_own() {
+    for (file, code) in [(FILE.to_owned(), 0), (FILE.replace("{space}", "all"), 2)] {
+        let (shell, mock) = serving("correct", &file);
+        let line = format!(
+            "run mine.yaml --workload list-append+rw-register+bank --at {} --time 2s --rate 150/s",
+            mock.at
+        );
+        shell.judged(&Vec::from_iter(line.split(' '))).code(code);
+    }
+}

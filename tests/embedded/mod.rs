@@ -3,6 +3,7 @@
 
 mod hunt;
 mod long;
+mod together;
 use crate::support;
 mod workloads;
 

@@ -4,6 +4,7 @@
 //! - `CRATE::NAME::healthy`: a run without faults passes.
 //! - `CRATE::NAME::broken`: the test stores garbage and aborts a server behind schism's back. The run fails, with the findings
 //!   `corrupt-value` and `crashed`.
+//! - `CRATE::NAME::nightly::together`, if it has that key: many workloads pass at once, so they leave each other's data alone.
 //! - `CRATE::NAME::nightly::without_WHAT`, for each of its `removals`: the test removes data during the run, which must not pass.
 //! - `CRATE::NAME::install`, only with `SCHISM_PROPERTY_INSTALL=1`: fetches what the others need.
 //!
@@ -80,7 +81,10 @@ fn main() -> ExitCode {
                 Condition::Removed(removal.clone()),
             )
         });
-        for (name, row, condition) in usual.into_iter().chain(removals) {
+        let together = row
+            .together()
+            .map(|row| (test("nightly::together"), row, Condition::Healthy));
+        for (name, row, condition) in usual.into_iter().chain(together).chain(removals) {
             let trial = Trial::test(name, move || attempt(&row, &condition, loud));
             trials.push(trial.with_ignored_flag(true));
         }

@@ -36,6 +36,8 @@ pub(crate) struct Row {
     pub(crate) garbage: String,
     /// A script that aborts a server. It runs once, on the last node. The default sends SIGABRT to the daemon in the pid file.
     pub(crate) abort: Option<String>,
+    /// The arguments of a run of many workloads at once, in place of `run`.
+    together: Option<Vec<String>>,
     /// The ways to remove data with the system's own client, by what they remove.
     #[serde(default)]
     pub(crate) removals: BTreeMap<String, Removal>,
@@ -92,6 +94,14 @@ impl Row {
             time: removal.time.clone().or(self.time.clone()),
             ..self.clone()
         }
+    }
+
+    /// Returns the row with its run of many workloads, if it has one.
+    pub(crate) fn together(&self) -> Option<Self> {
+        Some(Self {
+            run: self.together.clone()?,
+            ..self.clone()
+        })
     }
 
     /// Returns what the row needs and this machine lacks.

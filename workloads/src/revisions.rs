@@ -232,6 +232,7 @@ impl Workload for Revisions {
     const HARM: &'static str = "A controller misses a deletion, or acts on a state that never existed.";
     const FUNCTIONS: &'static [&'static str] = &Mvcc::FUNCTIONS;
     const SMALLER: &'static [&'static str] = &["keys"];
+    const ONLY_ALONE: &'static [&'static str] = &[GAPLESS];
     /// Keys with a lease are left out, because they may expire between the reads of two nodes.
     const HOLDS: Option<Holds<Mvcc>> = Some(|call, answer| {
         let entries = answer.found.iter().flatten().filter(|entry| entry.lease.is_none());

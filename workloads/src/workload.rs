@@ -63,6 +63,8 @@ pub trait Workload: Send + Sync + 'static {
     /// The properties that can be checked only after the run has finished. Their checkers treat the newest reads as the final
     /// reads. During the run, they would therefore report a violation for a replica that is merely lagging.
     const ONLY_AT_THE_END: &'static [&'static str] = &[];
+    /// The properties that can be checked only if the system has no other clients. Beside other workloads, the default takes their place.
+    const ONLY_ALONE: &'static [&'static str] = &[];
     /// A function that finds the periods of background work in a history, if the system does such work. A run with faults passes
     /// only if a fault hit one of these periods.
     const AT_WORK: Option<AtWork<Self::Op>> = None;

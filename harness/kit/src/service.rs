@@ -33,6 +33,8 @@ pub struct Service {
     failings: Failings,
     chosen: Chosen,
     warnings: Vec<Cause>,
+    /// The sets of workloads that use the same data. `None` if any two may.
+    rivals: Option<Vec<Vec<&'static str>>>,
 }
 
 /// Opens the clients of a system that serves several workloads with one type of client. See [`Service::serves_with`].
@@ -118,6 +120,7 @@ impl Service {
             failings: Failings::default(),
             chosen: Chosen::default(),
             warnings: Vec::new(),
+            rivals: None,
         }
     }
 
@@ -186,6 +189,20 @@ impl Service {
         let entry = entry.expect("`serves` must be called before `promising`");
         entry.promise = Some(known.expect("the promise must be in `W::expects()`"));
         self
+    }
+
+    /// Says that each workload has its own data, so that several can run at once. The workloads in one set of `rivals` are the
+    /// exception: they use the same data.
+    #[must_use]
+    pub fn keeping_apart(mut self, rivals: &[&[&'static str]]) -> Self {
+        self.rivals = Some(rivals.iter().map(|it| it.to_vec()).collect());
+        self
+    }
+
+    /// Returns whether two workloads can run at once; see [`keeping_apart`](Self::keeping_apart).
+    pub fn keeps_apart(&self, one: &str, other: &str) -> bool {
+        let has_both = |set: &Vec<&str>| set.contains(&one) && set.contains(&other);
+        (self.rivals.as_ref()).is_some_and(|all| !all.iter().any(has_both))
     }
 
     /// Adds documented behaviour that can explain findings. A report shows it only beside the findings that meet its conditions.

@@ -138,6 +138,9 @@ pub trait AnyClients: Send {
 
     /// Returns a switch. While it is on, the workload begins no call.
     fn hush(&self) -> Arc<AtomicBool>;
+    /// Makes the clients obey this switch in place of their own.
+    #[doc(hidden)]
+    fn hush_by(&self, _switch: Arc<AtomicBool>) {}
     /// Returns the handle that tells clients which nodes are cut off.
     fn cut_off(&self) -> CutOff;
     /// Returns the handle that names a key in use, if the system can tell its owner.
@@ -213,6 +216,11 @@ pub trait Driven: Send + Sync {
     fn has_sieve(&self, expect: &str) -> bool;
     /// Returns true if reads show the state of the workload, and leave it as it is.
     fn can_be_read(&self) -> bool;
+    /// Returns true if this level can be checked only if the system has no other clients.
+    #[doc(hidden)]
+    fn must_be_alone(&self, _expect: &str) -> bool {
+        false
+    }
     /// Returns true if a system serves the workload.
     fn is_served_by(&self, service: &Service) -> bool;
     /// Prepares a system for the workload. Returns the operations of the workload that the system does not support.
@@ -261,6 +269,10 @@ impl<W: Workload> Driven for Of<W> {
 
     fn can_be_read(&self) -> bool {
         W::HOLDS.is_some()
+    }
+
+    fn must_be_alone(&self, expect: &str) -> bool {
+        W::ONLY_ALONE.contains(&expect)
     }
 
     fn is_served_by(&self, service: &Service) -> bool {
@@ -623,6 +635,10 @@ impl<O: Codec> AnyClients for Typed<O> {
 
     fn hush(&self) -> Arc<AtomicBool> {
         self.writing.hush()
+    }
+
+    fn hush_by(&self, switch: Arc<AtomicBool>) {
+        self.writing.hush_by(switch);
     }
 
     fn last_key(&self) -> LastKey {

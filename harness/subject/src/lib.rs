@@ -372,14 +372,20 @@ pub fn of_model(name: &str) -> Result<&'static Subject, Failure> {
 /// returns. The threads must end because `repro` starts further runs in this process, and only a single-threaded process can
 /// enter the network namespace of a lab (a local test cluster).
 pub fn run(dir: &Path, circumstances: Circumstances) -> Result<Judged, Failure> {
+    run_of(dir, dir, circumstances)
+}
+
+/// Does the same as [`run`] for the history in the folder `own`.
+#[doc(hidden)]
+pub fn run_of(dir: &Path, own: &Path, circumstances: Circumstances) -> Result<Judged, Failure> {
     let helpers = rayon::ThreadPoolBuilder::new()
         .thread_name(|n| format!("schism-check-{n}"))
         .build()
         .map_err(|e| Failure::infrastructure(format!("cannot start threads: {e}")))?;
-    helpers.install(|| run_here(dir, circumstances))
+    helpers.install(|| run_here(dir, own, circumstances))
 }
 
-fn run_here(dir: &Path, mut circumstances: Circumstances) -> Result<Judged, Failure> {
+fn run_here(dir: &Path, own: &Path, mut circumstances: Circumstances) -> Result<Judged, Failure> {
     let events = record::fault_events(&dir.join(record::FAULTS))?;
     circumstances.power_failures = taken::power_failures(events);
     circumstances.crashes = crashes::Tally::read(dir);
@@ -391,7 +397,7 @@ fn run_here(dir: &Path, mut circumstances: Circumstances) -> Result<Judged, Fail
         circumstances,
         budget: Budget::default(),
     };
-    let path = record::journal(dir);
+    let path = record::journal(own);
     if let Some(asked) = subject.workload.filter(|_| !path.ends_with(HISTORY))
         && let Some((history, report)) = headroom::guarded(|| (asked.long)(&path, &ask))?
     {

@@ -100,6 +100,10 @@ impl<O: Operation> Writing<O> {
         Arc::clone(&self.lock().is_hushed)
     }
 
+    pub(crate) fn hush_by(&self, switch: Arc<AtomicBool>) {
+        self.lock().is_hushed = switch;
+    }
+
     pub(crate) fn tallies(&self) -> Vec<Tally> {
         self.lock().tallies.clone()
     }

@@ -9,6 +9,7 @@ use crate::support::{fixture, hostile};
 mod nodes;
 mod scale;
 mod services;
+mod together;
 use crate::support::transactions;
 mod verdicts;
 

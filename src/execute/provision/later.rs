@@ -49,18 +49,9 @@ impl Later {
 
     /// Writes into the record of a run what it has learnt, and shows the warnings.
     pub(crate) fn tell(config: &Config, service: &Service, meta: &mut RunMeta, ui: &Ui) {
-        let usual = subject::named(config.workload.0)
-            .ok()
-            .map(|it| (it.expects)()[0]);
-        let promise = config
-            .expect
-            .of(config.workload)
-            .or(service.promise(config.workload.0))
-            .or(usual);
-        (meta.expectation, meta.caveats) = (
-            promise.unwrap_or_default().to_owned(),
-            service.caveats().to_vec(),
-        );
+        let name = config.workload.0;
+        meta.expectation = config.level(name, service.promise(name)).to_owned();
+        meta.caveats = service.caveats().to_vec();
         service.warnings().iter().for_each(|it| ui.warn(&it.text));
     }
 }

@@ -360,7 +360,8 @@ fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
                 Arc::clone(&file),
                 system.addresses(),
                 config.run.op_timeout.0,
-            );
+            )
+            .beside(&config.beside);
             let (complaints, system) = (target.complaints(), system.in_space(target.space()));
             Provisioned {
                 complaints,
@@ -385,7 +386,8 @@ fn attached(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
         Arc::clone(&file),
         system.addresses().clone(),
         config.run.op_timeout.0,
-    );
+    )
+    .beside(&config.beside);
     let why = match config.target.at.is_empty() {
         true => format!("{} does not say how to start a node", file.name),
         false => format!("{} is already running", file.name),

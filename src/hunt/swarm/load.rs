@@ -88,7 +88,7 @@ impl Swarm {
         let mut served = abilities.workloads.clone();
         served.retain(|name| match self.is_free(WORKLOAD) {
             true => allows(setup, name) && setup.is_ready_for(name, version),
-            false => name == self.config.workload.0,
+            false => self.config.all_workloads().contains(&name.as_str()),
         });
         served.retain(|name| manner != Manner::Story || can_be_read(name));
         let weighted = served.iter().map(|it| (name(it), weight(it, manner)));
@@ -101,7 +101,18 @@ impl Swarm {
                 abilities.workloads.join(", ")
             ))
         })?;
-        self.put(layers, WORKLOAD, workload)
+        if self.config.beside.is_empty() {
+            return self.put(layers, WORKLOAD, workload);
+        }
+        // The user's workloads take turns at being steered. Crash states and sweeps have only that one.
+        let mut all = self.config.all_workloads();
+        all.retain(|it| it == workload || !matches!(manner, Manner::Crashes | Manner::Contention));
+        all.sort_by_key(|it| it != workload);
+        layers.set(
+            WORKLOAD,
+            all.join(reports::together::AND).into(),
+            super::HUNT,
+        )
     }
 
     /// Draws the calls that the workload leaves out. A bug in one kind of call would otherwise hide those in all others.

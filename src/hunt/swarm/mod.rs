@@ -656,7 +656,12 @@ impl Swarm {
             let set = self.config.target.options.get(option.as_str());
             !self.is_free(&format!("target.{option}")) && set.is_some_and(|it| !values.contains(it))
         });
-        let workload = !self.is_free(WORKLOAD) && !allows(setup, self.config.workload.0);
+        let workload = !self.is_free(WORKLOAD)
+            && !self
+                .config
+                .all_workloads()
+                .iter()
+                .all(|it| allows(setup, it));
         options.count() + usize::from(workload)
     }
 

@@ -36,7 +36,12 @@ pub struct AdapterTarget {
     first_key: i64,
     /// The name that separates this run's data from the data of other runs.
     space: Arc<str>,
+    /// The workloads that run beside the first one. Each has its own space and keys.
+    beside: Arc<[&'static str]>,
 }
+
+/// The distance between the first keys of two workloads.
+const KEYS_APART: i64 = 1 << 24;
 
 /// The directory for the error output of programs. It may be set after the target is created, but must be set before any client
 /// opens.
@@ -71,6 +76,7 @@ impl AdapterTarget {
             complaints: Complaints::default(),
             first_key: 0,
             space: unused_space().into(),
+            beside: Arc::default(),
         }
     }
 
@@ -87,6 +93,36 @@ impl AdapterTarget {
             space: name.into(),
             ..self
         }
+    }
+
+    /// Returns the same target, but these workloads each get their own space and keys.
+    #[doc(hidden)]
+    pub fn beside(self, workloads: &[&'static str]) -> Self {
+        Self {
+            beside: workloads.into(),
+            ..self
+        }
+    }
+
+    /// Returns the target with the space and the keys of a workload.
+    fn of(&self, workload: &str) -> Self {
+        let mut own = self.clone();
+        if let Some((_, number)) = self.beside.iter().zip(1..).find(|it| *it.0 == workload) {
+            own.space = format!("{}w{number}", self.space).into();
+            own.first_key += number * KEYS_APART;
+        }
+        own
+    }
+
+    /// Returns the workloads that may use each other's data, because their requests have neither a space nor keys of their own.
+    fn rivals(&self) -> Vec<&'static str> {
+        // A program that has more than one workload also has spaces.
+        let Means::Http { ops, .. } = &self.file.means else {
+            return Vec::new();
+        };
+        let mut all = ops.workloads();
+        all.retain(|it| !(ops.has_space(it) || ops.has_keys(it) && self.beside.contains(it)));
+        all
     }
 
     /// Returns the same target, set up to keep the error output of programs in this directory.
@@ -207,6 +243,9 @@ impl AdapterTarget {
         let mut service = Service::of(system)
             // The adapter may be a program, which needs time to start.
             .connecting_within(READY);
+        if !self.file.is_exclusive() {
+            service = service.keeping_apart(&[&self.rivals()]);
+        }
         macro_rules! serve {
             ($($workload:ident),*) => {$(
                 if is_served(workloads::$workload::NAME) {
@@ -219,7 +258,7 @@ impl AdapterTarget {
     }
 
     fn serves<W: Workload>(&self, service: Service) -> Service {
-        let target = self.clone();
+        let target = self.of(W::NAME);
         let service = service.serves::<W, _, _>(move |node: Node| {
             let target = target.clone();
             async move { target.open_for(&node, W::NAME).await }

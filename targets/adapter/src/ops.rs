@@ -83,6 +83,21 @@ impl Ops {
     pub(crate) fn transaction(&self, workload: &str) -> Option<&Functions> {
         self.transactions.get(workload)
     }
+
+    /// Returns whether a workload's data is in the space that it is given.
+    pub(crate) fn has_space(&self, workload: &str) -> bool {
+        let all = self
+            .of(workload)
+            .into_iter()
+            .chain(self.transaction(workload));
+        all.flat_map(Functions::values).any(|it| it.has("space"))
+    }
+
+    /// Returns whether each call of a workload names one key, so that other keys give it other data.
+    pub(crate) fn has_keys(&self, workload: &str) -> bool {
+        let mut calls = self.of(workload).into_iter().flatten();
+        self.transaction(workload).is_none() && calls.all(|(_, it)| it.has("key"))
+    }
 }
 
 /// Returns example requests for a workload, in the format of `ops`. They are a starting point for a new file.
@@ -401,6 +416,15 @@ pub(crate) enum Body {
 }
 
 impl Request {
+    fn has(&self, place: &str) -> bool {
+        self.path.has(place)
+            || match &self.body {
+                Body::None => false,
+                Body::Json(shape) => shape.has(place),
+                Body::Text(text) => text.has(place),
+            }
+    }
+
     fn of(f: &str, said: RequestSection, places: &[String]) -> Result<Self, String> {
         let methods = [
             (Method::GET, said.get),

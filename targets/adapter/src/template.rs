@@ -87,6 +87,11 @@ impl Template {
         self.0.iter().any(|it| matches!(it, Piece::Place(_)))
     }
 
+    /// Returns whether the text has this placeholder.
+    pub(crate) fn has(&self, name: &str) -> bool {
+        (self.0.iter()).any(|it| matches!(it, Piece::Place(own) if own == name))
+    }
+
     /// Fills in the values without escaping them.
     pub(crate) fn text(&self, places: &Places<'_>) -> String {
         self.filled(places, |value, text| {
@@ -157,6 +162,16 @@ impl Shape {
             }
             plain => Self::Plain(plain.clone()),
         })
+    }
+
+    /// Returns whether one of its strings has this placeholder.
+    pub(crate) fn has(&self, name: &str) -> bool {
+        match self {
+            Self::Text(template) => template.has(name),
+            Self::Plain(_) => false,
+            Self::List(list) => list.iter().any(|it| it.has(name)),
+            Self::Map(map) => map.iter().any(|it| it.1.has(name)),
+        }
     }
 
     pub(crate) fn value(&self, places: &Places<'_>) -> Value {

@@ -8,7 +8,7 @@ use kit::{AsClient, Service, Target};
 use tokio::{net::TcpStream, time::timeout};
 use workloads::{
     Banks, Broadcasts, Counters, Elections, ListAppend, Locks, Logs, Queues, Registers, RwRegister,
-    Sets, Tables, UniqueIds,
+    Sets, Tables, UniqueIds, Workload as _,
 };
 
 use crate::{
@@ -41,7 +41,9 @@ impl Embedded {
     pub fn service(self) -> Service {
         let (target, mode, n) = (self.target(), self.mode(), self.nodes().len());
         let caveats = caveats::of(mode, n).into_iter();
-        let service = caveats.fold(Service::new(self), Service::explaining);
+        let service = caveats
+            .fold(Service::new(self), Service::explaining)
+            .keeping_apart(&[&[Registers::NAME, ListAppend::NAME, RwRegister::NAME]]);
         match mode {
             Mode::Consensus { reads, delivery } => {
                 let service = target.serves_commands(service);

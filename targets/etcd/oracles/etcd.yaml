@@ -1,5 +1,6 @@
 nodes: 3
 run: [etcd, --workload, register]
+together: [etcd, --workload, register+list-append+rw-register+predicates+set+lock+election+watch+revisions, --rate, 450/s, --set, "workloads.revisions.without=[commit-if,follow]"]
 needs: [etcd, etcdctl]
 # Overwrites the registers that were created last.
 garbage: |
@@ -13,3 +14,8 @@ removals:
     finding: lost-element
     script: |
       ETCDCTL_API=3 etcdctl --endpoints "http://$ADDRESS:2379" del '' --prefix
+  the_keys_of_a_further_workload:
+    run: [etcd, --workload, register+set]
+    finding: lost-element
+    script: |
+      ETCDCTL_API=3 etcdctl --endpoints "http://$ADDRESS:2379" del schism-set --prefix

@@ -153,6 +153,7 @@ fn serving(system: impl System + 'static, mut access: Access, options: Options) 
         serializable,
     };
     let service = Service::new(system)
+        .keeping_apart(&[])
         .serves_with::<Registers>(&clients)
         .serves_with::<ListAppend>(&clients)
         .serves_with::<RwRegister>(&clients)

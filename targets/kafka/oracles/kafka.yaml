@@ -1,5 +1,6 @@
 nodes: 1
 run: [kafka, --workload, set]
+together: [kafka, --workload, log+set+unique-ids, --rate, 150/s, --concurrency, 2n]
 needs: [java, python3, /opt/schism-kafka/4.4.0/libs]
 install: |
   sh harness/kit/src/install/maven.sh kafka /opt/schism-kafka 4.4.0 "$(cat targets/kafka/jars/pom.xml)" "$(cat targets/kafka/jars/SHA256SUMS)"

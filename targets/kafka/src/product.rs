@@ -6,7 +6,7 @@ use control::{Node, System};
 use kit::{
     Attached, Attaching, Caveat, ClientCertificate, Deployment, Release, Servers, Service, Software,
 };
-use workloads::{Consumers, Logs, Queues, Sets, UniqueIds};
+use workloads::{Consumers, Logs, Queues, Sets, UniqueIds, Workload as _};
 
 use crate::{
     Acks, Isolation, Kafka, Mechanism, Options,
@@ -210,6 +210,7 @@ fn serving(system: impl System + 'static, clients: Clients, caveats: Vec<Caveat>
     };
     let open = move |node| clients.clone().open(node);
     let service = Service::new(system)
+        .keeping_apart(&[&[Queues::NAME, Consumers::NAME]])
         .connecting_within(CONNECTS)
         .serves::<Logs, _, _>(move |node| log.clone().open_log(node))
         .serves::<Queues, _, _>(open.clone())

@@ -1,5 +1,6 @@
 nodes: 1
 run: [mariadb, --workload, list-append]
+together: [mariadb, --workload, register+list-append+rw-register+predicates+bank+set+counter+queue+unique-ids+write-skew, --rate, 300/s, --concurrency, "4"]
 needs: [mariadbd, mariadb, rsync]
 install: |
   apt-get install -y -qq --no-install-recommends mariadb-server galera-4 rsync

@@ -8,7 +8,7 @@ use kit::{
 };
 use workloads::{
     Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Snapshots, Tables, UniqueIds,
-    WriteSkew,
+    Workload as _, WriteSkew,
 };
 
 use crate::{
@@ -181,6 +181,7 @@ pub(crate) fn serving(
     let options = &*clients.options;
     let level = promise(options.isolation, settings);
     let service = Service::new(system)
+        .keeping_apart(&[&[Registers::NAME, Snapshots::NAME]])
         .connecting_within(CONNECTED)
         .choosing(&clients.style)
         .serves_with::<Tables>(clients)

@@ -1,5 +1,6 @@
 nodes: 1
 run: [mongodb, --workload, register]
+together: [mongodb, --workload, register+list-append+rw-register+predicates+bank+set+counter+queue+unique-ids, --rate, 270/s, --concurrency, 1n]
 needs: [python3, /opt/schism-releases/mongodb-8.0.23/bin/mongod]
 install: |
   release=/opt/schism-releases/mongodb-8.0.23

@@ -220,6 +220,7 @@ fn serving(
         space: space.into(),
     };
     let service = Service::new(system)
+        .keeping_apart(&[])
         .choosing(&clients.chosen)
         .serves_with::<Registers>(&clients)
         .promising::<Registers>(promised.registers)

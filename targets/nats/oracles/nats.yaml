@@ -1,5 +1,6 @@
 nodes: 3
 run: [nats, --workload, queue]
+together: [nats, --workload, register+set+queue+consumers+log+unique-ids, --rate, 300/s]
 needs: [nats-server, bash]
 install: |
   apt-get install -y -qq --no-install-recommends nats-server

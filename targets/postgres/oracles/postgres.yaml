@@ -1,5 +1,6 @@
 nodes: 2
 run: [postgres, --workload, list-append]
+together: [postgres, --workload, register+list-append+rw-register+predicates+bank+set+counter+queue+unique-ids+write-skew, --rate, 300/s, --concurrency, "4"]
 needs: [psql, /usr/lib/postgresql]
 garbage: |
   psql -X -h /var/lib/schism-postgres -U postgres -c "UPDATE schism.lists SET val = '4x2'"

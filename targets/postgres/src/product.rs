@@ -9,7 +9,7 @@ use kit::{
 };
 use workloads::{
     Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Snapshots, Tables, UniqueIds,
-    WriteSkew,
+    Workload as _, WriteSkew,
 };
 
 use crate::{
@@ -213,6 +213,7 @@ pub(crate) fn serving(
         style: Chosen::default(),
     };
     let service = Service::new(system)
+        .keeping_apart(&[&[Registers::NAME, Snapshots::NAME]])
         .connecting_within(CONNECTED)
         .choosing(&clients.style)
         // These transactions always run on the primary.

@@ -1,5 +1,6 @@
 nodes: 3
 run: [redis, --workload, counter]
+together: [redis, --workload, register+list-append+rw-register+bank+set+counter+queue+log+lock+unique-ids]
 needs: [redis-server, redis-sentinel, redis-cli]
 install: |
   apt-get install -y -qq --no-install-recommends redis-server redis-sentinel redis-tools

@@ -213,6 +213,7 @@ fn serving(
             .promising::<Locks>("fenced");
     }
     Service::new(system)
+        .keeping_apart(&[])
         .serves_with::<Registers>(&clients)
         .serves_with::<ListAppend>(&clients)
         .serves_with::<RwRegister>(&clients)

@@ -1,5 +1,6 @@
 nodes: 3
 run: [zookeeper, --workload, queue]
+together: [zookeeper, --workload, register+set+counter+queue+lock+election+unique-ids, --rate, 210/s, --concurrency, 2n]
 time: 8s
 needs: [java, /usr/share/java/zookeeper.jar]
 install: |

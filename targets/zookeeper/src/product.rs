@@ -144,6 +144,7 @@ fn serving(
         padding,
     };
     let service = Service::new(system)
+        .keeping_apart(&[])
         .serves_with::<Registers>(&clients)
         .serves_with::<Sets>(&clients)
         .serves_with::<Counters>(&clients)

@@ -59,6 +59,14 @@ impl RunDir {
         Ok(path)
     }
 
+    /// Returns a folder within the directory, and creates it. It is a part of the run, and belongs to no store.
+    #[doc(hidden)]
+    pub fn folder(&self, name: &str) -> Result<Self, Error> {
+        let path = self.file(name)?;
+        fs::create_dir_all(&path).map_err(Error::io("create", &path))?;
+        Ok(Self::at(path.clone(), path))
+    }
+
     /// Writes a text file atomically.
     pub fn write_text(&self, name: &str, text: &str) -> Result<(), Error> {
         atomic::write(&self.file(name)?, text.as_bytes(), Durability::Synced)
