@@ -394,9 +394,11 @@ impl RegisteredTarget {
         {
             return Err(self.refusal("options that give nodes their roles cannot be set for servers that are already running"));
         }
-        let count = servers.at.len();
+        let (count, login) = (servers.at.len(), servers.login.clone());
         let make = |own: &Mapping| (product.attached)(own, servers, certificate);
-        self.made(product, options, count, make)
+        Ok(self
+            .made(product, options, count, make)?
+            .exporting_login(&login))
     }
 
     /// Returns a word for the guarantee that the options select, such as `serializable`. Returns `None` if the options do not change

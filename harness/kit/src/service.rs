@@ -13,7 +13,7 @@ use control::{Node, System};
 use runner::{BoxFuture, Clients};
 use workloads::{Lacks, Workload};
 
-use crate::{Caveat, Chosen, Failings, WorkloadClient};
+use crate::{Caveat, Chosen, Failings, Login, WorkloadClient};
 
 /// A system with its clients.
 ///
@@ -35,6 +35,7 @@ pub struct Service {
     warnings: Vec<Cause>,
     /// The sets of workloads that use the same data. `None` if any two may.
     rivals: Option<Vec<Vec<&'static str>>>,
+    exported: BTreeMap<&'static str, Option<String>>,
 }
 
 /// Opens the clients of a system that serves several workloads with one type of client. See [`Service::serves_with`].
@@ -121,6 +122,7 @@ impl Service {
             chosen: Chosen::default(),
             warnings: Vec::new(),
             rivals: None,
+            exported: BTreeMap::new(),
         }
     }
 
@@ -260,6 +262,32 @@ impl Service {
     pub fn connecting_within(mut self, time: Duration) -> Self {
         self.connects_within = Some(time);
         self
+    }
+
+    /// Sets environment variables for a user's own program (the workload `command`), such as those that the system's tools read.
+    /// `None` removes a variable that would mislead them. If a variable is named twice, the first value stays.
+    #[must_use]
+    pub fn exporting(
+        mut self,
+        variables: impl IntoIterator<Item = (&'static str, Option<String>)>,
+    ) -> Self {
+        for (name, value) in variables {
+            self.exported.entry(name).or_insert(value);
+        }
+        self
+    }
+
+    /// [Exports](Self::exporting) what this login has as `DB_USER` and `DB_PASSWORD`.
+    #[must_use]
+    pub fn exporting_login(self, login: &Login) -> Self {
+        let password = login.password.as_ref().map(|it| it.reveal().to_owned());
+        let both = [("DB_USER", login.user.clone()), ("DB_PASSWORD", password)];
+        self.exporting(both.into_iter().filter(|it| it.1.is_some()))
+    }
+
+    /// Returns the variables that [`exporting`](Self::exporting) has set. They may have secrets.
+    pub fn exported(&self) -> &BTreeMap<&'static str, Option<String>> {
+        &self.exported
     }
 
     /// Names the place from which the system and the clients read [`Product::MORE_OPTIONS`](crate::Product::MORE_OPTIONS).

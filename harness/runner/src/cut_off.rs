@@ -29,7 +29,8 @@ struct Cut {
 }
 
 impl CutOff {
-    pub(crate) fn new(nodes: usize) -> Self {
+    /// Returns the record of this many nodes, none of which is cut off.
+    pub fn new(nodes: usize) -> Self {
         let nodes = (0..nodes).map(|_| watch::Sender::new(Cut::default()));
         Self {
             nodes: nodes.collect(),
