@@ -376,9 +376,12 @@ impl Sighting {
             false => cause.words(),
         };
         let with = (!settings.is_empty()).then(|| format!(", with {}", list(settings)));
+        let harm = match cause.shows.as_str() {
+            subject::command::CHECK_FAILED => "A rule of the application is broken",
+            _ => self.harm.words(),
+        };
         format!(
-            "{}{} {}{}.",
-            self.harm.words(),
+            "{harm}{} {}{}.",
             detail.unwrap_or_default(),
             words,
             with.unwrap_or_default()

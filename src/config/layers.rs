@@ -101,6 +101,7 @@ impl Layers {
         let complain = |e: serde_yaml::Error| Failure::usage(explain(path, &text, &e));
         let mut tree = files::from_yaml::<Value>(&text);
         let dir = path.parent().unwrap_or(Path::new(""));
+        tree.iter_mut().for_each(paths::place_commands);
         let adapters = Vec::from_iter(tree.iter_mut().flat_map(|it| paths::resolve(dir, it)));
         // Look the adapters up first, because the file may set their options.
         let found = adapters.iter().filter(|it| registry::find(it).is_some());

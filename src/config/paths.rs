@@ -15,7 +15,8 @@ use super::{Layers, explain};
 use crate::registry;
 
 /// The keys that name a file or a folder of this machine, apart from the adapter.
-const PATHS: [&str; 10] = [
+const PATHS: [&str; 11] = [
+    "workloads.command.directory",
     "schedule.crashes.state",
     "target.binaries",
     "target.image",
@@ -80,6 +81,22 @@ pub(super) fn resolve(dir: &Path, tree: &mut Value) -> Vec<String> {
         adapters.extend(profiles.values_mut().flat_map(|it| resolve(dir, it)));
     }
     adapters
+}
+
+/// Lets the commands of the workload `command` run beside their file, unless it names a directory. Call it before [`resolve`].
+pub(super) fn place_commands(tree: &mut Value) {
+    fn has_load(tree: &Value) -> bool {
+        let cases = tree["cases"].as_sequence().into_iter().flatten();
+        let profiles = tree["profiles"].as_mapping().into_iter().flatten();
+        let run = tree["workloads"]["command"]["run"].as_str();
+        run.is_some_and(|it| !it.is_empty()) || cases.chain(profiles.map(|it| it.1)).any(has_load)
+    }
+    let is_open = |it: &Value| it.is_null() || it.is_mapping();
+    let own = &tree["workloads"]["command"];
+    let is_unnamed = own["directory"].is_null() || own["directory"] == "";
+    if has_load(tree) && is_unnamed && is_open(&tree["workloads"]) && is_open(own) {
+        tree["workloads"]["command"]["directory"] = ".".into();
+    }
 }
 
 /// Returns the path under a key, or those of its list.
@@ -157,6 +174,7 @@ impl Layers {
     pub(crate) fn anchored(&self) -> Self {
         let mut layers = self.clone();
         if let Ok(here) = std::env::current_dir() {
+            place_commands(&mut layers.tree);
             resolve(&here, &mut layers.tree);
         }
         layers

@@ -178,6 +178,18 @@ impl Config {
             .as_ref()
             .filter(|_| self.cluster.supervised.is_none());
         let bad = |key, why: &str| Some((key, why.to_owned()));
+        if workload == subject::command::NAME {
+            if let Some((key, why)) = subject::command::missing(&self.workloads.of(self.workload)?)
+            {
+                return bad(key, why);
+            }
+            if !matches!(self.schedule, Schedule::Live(_)) {
+                return bad(
+                    "schedule",
+                    "stories, crash states and sweeps make single calls, which the workload command cannot",
+                );
+            }
+        }
         match &self.schedule {
             Schedule::Live(spec) => match self.faults.0.iter().find_map(|it| it.timing(time).err())
             {

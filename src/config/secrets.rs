@@ -15,6 +15,7 @@ fn sections(tree: &mut Value) -> Vec<(&str, &mut Value)> {
         match name {
             "target" => all.extend(entries(value).filter(|(key, _)| !APART.contains(key))),
             "cluster" => all.extend(entries(value).filter(|(key, _)| *key == "supervised")),
+            "workloads" => all.extend(entries(value).filter(|it| it.0 == subject::command::NAME)),
             "faults" | "fault_sets" | "schedule" => all.push((name, value)),
             _ => {}
         }

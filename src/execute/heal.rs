@@ -106,7 +106,7 @@ impl Recovering {
         // If the health check names the wrong node, the calls show which nodes serve.
         let survey = recovered.is_unwell && watch.so_far(|it| it.knows_outages()) == Some(true);
         let is_due = clients.wrote().is_some_and(|wrote| wrote < since);
-        if !survey && (recovered.lost || !is_due) {
+        if !clients.knows_writes() || !survey && (recovered.lost || !is_due) {
             return Ok(());
         }
         let (mut from, mut rounds, mut helps) = (watch.clock.now(), 0, 0);

@@ -480,7 +480,8 @@ impl<'a> Search<'a> {
                 }
             }
         }
-        if config.run.concurrency.of(1) > 1 && !config.schedule.has_episodes() {
+        let has_clients = config.workload.0 != subject::command::NAME;
+        if has_clients && config.run.concurrency.of(1) > 1 && !config.schedule.has_episodes() {
             self.set("run.concurrency", "1n".into(), "one client per node")?;
         }
         Ok(())

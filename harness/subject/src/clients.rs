@@ -97,6 +97,10 @@ pub trait AnyClients: Send {
     /// Returns the time at which the last write began that has succeeded. Returns `None` if there is none, or if the workload's writes
     /// say nothing about the health of the system.
     fn wrote(&self) -> Option<Nanos>;
+    /// Returns false if nobody knows which calls write, as with a user's own program. No write is then demanded of the system.
+    fn knows_writes(&self) -> bool {
+        true
+    }
     /// Makes a write due although none has succeeded yet.
     fn expect_writes(&self);
     /// Goes on with the workload on all nodes, for at most `within`, until a write succeeds that began no earlier than `since`. With

@@ -170,8 +170,9 @@ pub(crate) fn judge_with<O: Codec>(
     } = looks;
     let serves = move |call: &O::Call| Some(if is_read(call) { Use::Read } else { Use::Write });
     let partitioned = |fault: &FaultSpan| fault.kind == "partition" && fault.took_effect();
-    // Availability is checked only if a partition took effect.
-    let cap = its_faults.iter().any(partitioned).then(|| {
+    // Availability is checked only if a partition took effect, and if the calls have nodes.
+    let has_sides = its_faults.iter().any(partitioned) && !crate::command::has_op::<O>();
+    let cap = has_sides.then(|| {
         Cap::<O>::new(serves)
             .faults(its_faults.clone())
             .groups(health.quorums())

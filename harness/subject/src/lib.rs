@@ -9,6 +9,8 @@
 pub mod account;
 pub mod calls;
 pub mod clients;
+#[doc(hidden)]
+pub mod command;
 pub mod crashes;
 mod end;
 pub mod exit;
@@ -263,11 +265,12 @@ pub fn add(others: Vec<Subject>) {
     let _ = OTHERS.set(others);
 }
 
-/// Returns all workloads, in the order of [`workloads::every_workload!`].
+/// Returns all workloads, in the order of [`workloads::every_workload!`], and then `command`.
 pub fn workloads() -> &'static [Subject] {
     static ALL: OnceLock<Vec<Subject>> = OnceLock::new();
     ALL.get_or_init(|| {
         let mut all = workloads::every_workload!(subjects);
+        all.push(command::SUBJECT);
         all.extend(OTHERS.get().into_iter().flatten().copied());
         all
     })

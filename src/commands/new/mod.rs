@@ -159,7 +159,13 @@ fn driven(name: &str) -> Result<&'static Spoken, Failure> {
     workload.ok_or_else(|| {
         Failure::usage(format!(
             "schism run has no workload {name:?}; available: {}",
-            subject::driven().join(", ")
+            Vec::from_iter(
+                subject::driven()
+                    .iter()
+                    .copied()
+                    .filter(|it| *it != subject::command::NAME)
+            )
+            .join(", ")
         ))
     })
 }

@@ -43,7 +43,11 @@ impl Swarm {
         let is_free = self.is_free("faults") && self.is_free("schedule") && self.memory.is_some();
         let has_disk = self.config.run.filesystem == Filesystem::Simulated
             && self.survey.faults.contains(&Kind::LoseUnsynced);
-        is_free && self.config.has_own_lab() && has_disk && self.survey.abilities.has_states
+        is_free
+            && !self.runs_commands()
+            && self.config.has_own_lab()
+            && has_disk
+            && self.survey.abilities.has_states
     }
 
     /// Sets the faults, the load and the schedule of a cluster. Returns the name under which it is remembered. `setup` counts from 0.

@@ -77,6 +77,11 @@ fn weight(workload: &str, manner: Manner) -> f64 {
 }
 
 impl Swarm {
+    /// Returns whether the user has chosen the workload `command`. No target lists it, and it makes no single calls.
+    pub(super) fn runs_commands(&self) -> bool {
+        self.config.workload.0 == subject::command::NAME
+    }
+
     /// Draws the workload. `version` is that of the server, if it is known.
     pub(super) fn workload(
         &self,
@@ -86,6 +91,10 @@ impl Swarm {
         layers: &mut Layers,
     ) -> Result<(), Failure> {
         let mut served = abilities.workloads.clone();
+        served.extend(
+            self.runs_commands()
+                .then(|| subject::command::NAME.to_owned()),
+        );
         served.retain(|name| match self.is_free(WORKLOAD) {
             true => allows(setup, name) && setup.is_ready_for(name, version),
             false => self.config.all_workloads().contains(&name.as_str()),

@@ -28,6 +28,7 @@ impl Swarm {
     /// Returns whether the nodes and the user's settings allow stories.
     pub(super) fn can_tell(&self) -> bool {
         self.config.has_own_lab()
+            && !self.runs_commands()
             && self.memory.is_some()
             && self.is_free("schedule")
             && self.is_free("faults")

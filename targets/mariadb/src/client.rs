@@ -24,7 +24,7 @@ use crate::{
 /// The settings with which clients are opened.
 #[derive(Clone)]
 pub(crate) struct Clients {
-    access: Arc<Access>,
+    pub(crate) access: Arc<Access>,
     pub(crate) options: Arc<Options>,
     /// The database that holds all tables.
     space: Arc<str>,

@@ -23,7 +23,7 @@ const NO_SUCH_LEVEL: u16 = 8048;
 #[derive(Clone)]
 pub(crate) struct Access {
     servers: Vec<Server>,
-    login: Login,
+    pub(crate) login: Login,
     /// The driver's settings for encryption. Its clones share one TLS context, which is costly to make.
     encryption: OptsBuilder,
     /// The settings that the user gave to the servers.

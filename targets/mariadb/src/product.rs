@@ -182,6 +182,7 @@ pub(crate) fn serving(
     let level = promise(options.isolation, settings);
     let service = Service::new(system)
         .keeping_apart(&[&[Registers::NAME, Snapshots::NAME]])
+        .exporting_login(&clients.access.login)
         .connecting_within(CONNECTED)
         .choosing(&clients.style)
         .serves_with::<Tables>(clients)

@@ -21,7 +21,7 @@ const CONNECT: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub(crate) struct Access {
     servers: Vec<Server>,
-    login: Login,
+    pub(crate) login: Login,
     certificate: Option<ClientCertificate>,
 }
 

@@ -171,6 +171,7 @@ fn serving(
     let (queues, consumers) = (clients.clone(), clients.clone());
     let service = Service::new(system)
         .keeping_apart(&[])
+        .exporting_login(&clients.access.login)
         .serves::<Consumers, _, _>(move |node| {
             Prepared::open(consumers.clone(), Consumers::NAME, node, Holding::new)
         })

@@ -39,7 +39,12 @@ pub(crate) struct Access {
     tls: Option<Encryption>,
     /// Whether a session may outlive its client and serve other applications, as it does behind a pooler.
     shares_sessions: bool,
+    /// The settings of `tls`, as libpq's variables.
+    tls_variables: Vec<Variable>,
 }
+
+/// An environment variable, with its value if it should have one.
+type Variable = (&'static str, Option<String>);
 
 /// The server that a connection should lead to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -94,6 +99,25 @@ impl Access {
         database: &str,
     ) -> Result<Self, String> {
         let tls = login.tls.clone();
+        let (mode, ca) = match &tls {
+            Tls::Off => ("disable", None),
+            Tls::Unverified => ("require", None),
+            Tls::Verified { ca } => ("verify-full", ca.as_ref()),
+        };
+        let files = [
+            ("PGSSLROOTCERT", ca),
+            ("PGSSLCERT", certificate.as_ref().map(|it| &it.cert)),
+            ("PGSSLKEY", certificate.as_ref().map(|it| &it.key)),
+        ];
+        let files = files.into_iter().filter_map(|(name, file)| {
+            Some((
+                name,
+                Some(std::path::absolute(file?).ok()?.display().to_string()),
+            ))
+        });
+        let tls_variables = files
+            .chain([("PGSSLMODE", Some(mode.to_owned()))])
+            .collect();
         let context = kit::Encryption { tls, certificate }.openssl()?;
         let user = login.user.clone().unwrap_or_else(|| "postgres".to_owned());
         Ok(Self {
@@ -109,6 +133,7 @@ impl Access {
             servers: at,
             user,
             shares_sessions: false,
+            tls_variables,
         })
     }
 
@@ -118,6 +143,32 @@ impl Access {
             shares_sessions: true,
             ..self
         }
+    }
+
+    /// Returns the variables that lead a user's own program to the primary.
+    pub(crate) fn variables(&self) -> Vec<Variable> {
+        let each = |part: fn(&Server) -> String| {
+            Some(Vec::from_iter(self.servers.iter().map(part)).join(","))
+        };
+        let password = self.password.as_ref().map(|it| it.reveal().to_owned());
+        let attributes = (self.servers.len() > 1).then(|| "read-write".to_owned());
+        let mut all = vec![
+            ("DB_USER", Some(self.user.clone())),
+            ("DB_PASSWORD", password.clone()),
+            ("DB_NAME", Some(self.database.clone())),
+            ("PGHOST", each(|it| it.node.address.clone())),
+            ("PGPORT", each(|it| it.port.to_string())),
+            ("PGUSER", Some(self.user.clone())),
+            ("PGPASSWORD", password),
+            ("PGDATABASE", Some(self.database.clone())),
+            ("PGTARGETSESSIONATTRS", attributes),
+            ("PGCONNECT_TIMEOUT", Some("2".to_owned())),
+            // These would win over PGHOST, and lead to another server.
+            ("PGHOSTADDR", None),
+            ("PGSERVICE", None),
+        ];
+        all.extend(self.tls_variables.iter().cloned());
+        all
     }
 
     /// Opens a connection for a client of this node.

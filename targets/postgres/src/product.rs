@@ -214,6 +214,7 @@ pub(crate) fn serving(
     };
     let service = Service::new(system)
         .keeping_apart(&[&[Registers::NAME, Snapshots::NAME]])
+        .exporting(clients.access.variables())
         .connecting_within(CONNECTED)
         .choosing(&clients.style)
         // These transactions always run on the primary.

@@ -60,7 +60,7 @@ impl Drop for Connection {
 /// The addresses of the servers, and the credentials for them.
 pub(crate) struct Access {
     servers: Vec<Server>,
-    login: Login,
+    pub(crate) login: Login,
     vhost: String,
     tls: Option<OpensslConnector>,
 }

@@ -155,6 +155,7 @@ fn serving(
     declared: Arc<Declared>,
     nodes: &[Node],
 ) -> Service {
+    let login = access.login.clone();
     let clients = Clients {
         access,
         kind: options.queues.kind(),
@@ -170,6 +171,7 @@ fn serving(
         async { opening.await.map(AsClient) }
     };
     Service::new(system)
+        .exporting_login(&login)
         .connecting_within(CONNECTS)
         .serves::<QueueWorkload, _, _>(open)
         .promising::<QueueWorkload>("at-least-once")

@@ -44,7 +44,7 @@ pub(crate) struct Access {
     servers: Vec<Server>,
     /// The nodes that run only a sentinel. Without any, each server has one on its node.
     pub(crate) sentinels: Vec<Node>,
-    login: Login,
+    pub(crate) login: Login,
     guide: Guide,
     database: u16,
     tls: Option<SslConnector>,

@@ -198,6 +198,14 @@ fn serving(
     space: &str,
     nodes: Vec<Node>,
 ) -> Service {
+    let password = access
+        .login
+        .password
+        .as_ref()
+        .map(|it| it.reveal().to_owned());
+    let service = Service::new(system)
+        .exporting_login(&access.login)
+        .exporting([("REDISCLI_AUTH", password)]);
     let clients = Clients {
         access,
         options: Arc::new(options.clone()),
@@ -208,11 +216,11 @@ fn serving(
             let redlock = Redlock::new(clients.clone(), &nodes);
             async { Ok(AsClient(redlock)) }
         };
-        return Service::new(system)
+        return service
             .serves::<Locks, _, _>(open)
             .promising::<Locks>("fenced");
     }
-    Service::new(system)
+    service
         .keeping_apart(&[])
         .serves_with::<Registers>(&clients)
         .serves_with::<ListAppend>(&clients)

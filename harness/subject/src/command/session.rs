@@ -1,0 +1,199 @@
+//! Runs a user's shell command in a session of its own, and ends all processes of that session. A process group would not do, because
+//! programs such as `timeout` leave theirs.
+//!
+//! If schism is killed, a guard does that. It waits for the end of a pipe that only schism keeps open, like the supervisor of a lab.
+
+use std::{
+    collections::VecDeque,
+    fmt::Write as _,
+    fs, io,
+    net::SocketAddr,
+    os::unix::process::{CommandExt as _, ExitStatusExt as _},
+    process::{Child, Command, Stdio},
+    time::Duration,
+};
+
+use control::Sockets;
+use rustix::process::{Pid, Signal, kill_process};
+use tokio::{
+    io::AsyncReadExt as _,
+    net::unix::pipe::Receiver,
+    time::{Instant, sleep_until},
+};
+
+use super::{environment::Environment, op::Ended};
+
+/// Tells the guard the id of the session, and becomes the command.
+const LEADER: &str = r#"echo $$ >&0 && exec /bin/sh -c "$1" </dev/null"#;
+/// Kills the groups of that session when its input ends. The fields of `stat` after the name are the state, the parent, the group and
+/// the session.
+const GUARD: &str = r#"read -r session || exit; read -r _
+for _ in 1 2 3; do
+  for file in /proc/[0-9]*/stat; do
+    read -r line <"$file" && set -- ${line##*) } && [ "$4" = "$session" ] && kill -s KILL -- "-$3"
+  done
+done"#;
+
+/// The time between two looks at a command.
+const BEAT: Duration = Duration::from_millis(20);
+/// The time that a command has to end after SIGTERM, and again after SIGKILL.
+const GRACE: Duration = Duration::from_secs(2);
+/// The number of bytes of output that are recorded.
+const TAIL: usize = 2000;
+/// The number of bytes that are searched for secrets before that. A secret that is cut in two would not be found.
+const KEPT: usize = 16 * TAIL;
+
+/// A command that was started. Dropping it kills what is left of it.
+pub(super) struct Session {
+    leader: Child,
+    guard: Child,
+    /// The input of the guard.
+    _lifeline: io::PipeWriter,
+    output: Receiver,
+    is_open: bool,
+    kept: VecDeque<u8>,
+}
+
+impl Session {
+    /// Starts a command. It inherits the network of this thread, and so reaches the nodes as clients do.
+    pub(super) fn start(script: &str, environment: &Environment) -> io::Result<Self> {
+        let ((input, lifeline), (output, written)) = (io::pipe()?, io::pipe()?);
+        let output = Receiver::from_owned_fd(output.into())?;
+        let mut command = Command::new("setsid");
+        command.args(["/bin/sh", "-c", LEADER, "sh", script]);
+        command.stdin(lifeline.try_clone()?);
+        command.stdout(written.try_clone()?).stderr(written);
+        environment.apply(&mut command);
+        let mut guard = Command::new("/bin/sh")
+            .args(["-c", GUARD])
+            .stdin(input)
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .process_group(0)
+            .spawn()?;
+        let leader = command.spawn().map_err(|e| {
+            let _ = guard.kill().and_then(|()| guard.wait());
+            io::Error::new(e.kind(), format!("setsid: {e}"))
+        })?;
+        Ok(Self {
+            leader,
+            guard,
+            _lifeline: lifeline,
+            output,
+            is_open: true,
+            kept: VecDeque::new(),
+        })
+    }
+
+    /// Reads the output for a moment. Returns the exit status if the command has ended. As in a shell, that of a signal is above 128.
+    pub(super) async fn poll(&mut self) -> Option<u8> {
+        self.listen().await;
+        let status = self.leader.try_wait().ok()??;
+        let code = status.code().or(status.signal().map(|it| 128 + it));
+        Some(code.and_then(|it| it.try_into().ok()).unwrap_or(u8::MAX))
+    }
+
+    async fn listen(&mut self) {
+        let (until, mut block) = (Instant::now() + BEAT, vec![0; KEPT]);
+        while self.is_open {
+            tokio::select! {
+                biased;
+                () = sleep_until(until) => return,
+                read = self.output.read(&mut block) => {
+                    let read = read.unwrap_or(0);
+                    self.is_open = read > 0;
+                    self.kept.extend(&block[..read]);
+                    self.kept.drain(..self.kept.len().saturating_sub(KEPT));
+                }
+            }
+        }
+        sleep_until(until).await;
+    }
+
+    /// Ends all processes of the command, and returns its output with the `status` that [`poll`](Self::poll) has given.
+    pub(super) async fn end(mut self, status: Option<u8>) -> Ended {
+        for signal in [Signal::TERM, Signal::KILL] {
+            let until = Instant::now() + GRACE;
+            if !self.signal(signal) {
+                break;
+            }
+            self.signal(Signal::CONT);
+            while !self.members().is_empty() && Instant::now() < until {
+                self.listen().await;
+            }
+        }
+        // A process that has left the session may keep the pipe open.
+        let until = Instant::now() + GRACE / 4;
+        while self.is_open && Instant::now() < until {
+            self.listen().await;
+        }
+        let text = String::from_utf8_lossy(self.kept.make_contiguous());
+        let text = files::secrets::quoted(text.trim_end());
+        let output = match text.ceil_char_boundary(text.len().saturating_sub(TAIL)) {
+            0 => text.into_owned(),
+            from => format!("…{}", &text[from..]),
+        };
+        Ended { status, output }
+    }
+
+    /// Sends a signal to all processes of the command. Returns whether there were any.
+    pub(super) fn signal(&self, signal: Signal) -> bool {
+        let members = self.members();
+        for pid in members.iter().filter_map(|it| Pid::from_raw(*it)) {
+            // It may have ended since.
+            let _ = kill_process(pid, signal);
+        }
+        !members.is_empty()
+    }
+
+    /// Returns the other ends of the command's open TCP connections.
+    pub(super) fn peers(&self) -> Vec<SocketAddr> {
+        let mut text = String::new();
+        for pid in self.members() {
+            let files = fs::read_dir(format!("/proc/{pid}/fd"))
+                .into_iter()
+                .flatten();
+            for link in files.flatten().filter_map(|it| it.path().read_link().ok()) {
+                if link.to_string_lossy().starts_with("socket:") {
+                    let _ = writeln!(text, "-> {}", link.display());
+                }
+            }
+        }
+        if text.is_empty() {
+            return Vec::new();
+        }
+        for table in ["tcp", "tcp6"] {
+            text +=
+                &fs::read_to_string(format!("/proc/thread-self/net/{table}")).unwrap_or_default();
+        }
+        let sockets = Sockets::parse(&text);
+        let own = sockets
+            .connections()
+            .filter(|it| it.is_established && it.holder.is_some());
+        own.map(|it| it.remote).collect()
+    }
+
+    /// Returns the living processes of the session, and its leader even before it has made one.
+    fn members(&self) -> Vec<i32> {
+        let session = self.leader.id().to_string();
+        let member = |entry: fs::DirEntry| {
+            let name = entry.file_name().into_string().ok()?;
+            let pid = name.parse().ok()?;
+            let stat = fs::read(entry.path().join("stat")).ok()?;
+            let stat = String::from_utf8_lossy(&stat);
+            let mut fields = stat.rsplit_once(") ")?.1.split(' ');
+            (fields.next()? != "Z" && (fields.nth(2)? == session || name == session)).then_some(pid)
+        };
+        let all = fs::read_dir("/proc").into_iter().flatten().flatten();
+        all.filter_map(member).collect()
+    }
+}
+
+impl Drop for Session {
+    fn drop(&mut self) {
+        self.signal(Signal::KILL);
+        // A process that hangs in the kernel must not hold up the run.
+        let _ = self.leader.try_wait();
+        let _ = self.guard.kill().and_then(|()| self.guard.wait());
+    }
+}
