@@ -96,6 +96,8 @@ pub(super) fn workloads_in<E: de::Error>(text: &str) -> Result<Vec<&'static str>
         }
         all.push(name);
     }
+    // A schedule steers the first workload, and cannot steer a user's program.
+    all.sort_by_key(|it| *it == subject::command::NAME);
     Ok(all)
 }
 

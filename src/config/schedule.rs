@@ -10,6 +10,7 @@ use serde::{
     Deserialize, Deserializer,
     de::{self, DeserializeSeed, IntoDeserializer as _, MapAccess, value::MapAccessDeserializer},
 };
+use subject::command;
 
 use super::{Config, LabChoice};
 use crate::{cause::Cause, registry};
@@ -178,17 +179,18 @@ impl Config {
             .as_ref()
             .filter(|_| self.cluster.supervised.is_none());
         let bad = |key, why: &str| Some((key, why.to_owned()));
-        if workload == subject::command::NAME {
-            if let Some((key, why)) = subject::command::missing(&self.workloads.of(self.workload)?)
-            {
-                return bad(key, why);
-            }
-            if !matches!(self.schedule, Schedule::Live(_)) {
-                return bad(
-                    "schedule",
-                    "stories, crash states and sweeps make single calls, which the workload command cannot",
-                );
-            }
+        if self.all_workloads().contains(&command::NAME)
+            && let Some((key, why)) =
+                command::missing(&self.workloads.of(super::WorkloadName(command::NAME))?)
+        {
+            return bad(key, why);
+        }
+        if workload == command::NAME && !matches!(self.schedule, Schedule::Live(_)) {
+            return bad(
+                "schedule",
+                "stories, crash states and sweeps make single calls, which the workload command cannot; in a story, it can run beside \
+                 another, as in register+command",
+            );
         }
         match &self.schedule {
             Schedule::Live(spec) => match self.faults.0.iter().find_map(|it| it.timing(time).err())

@@ -15,10 +15,19 @@ impl Config {
         self.all_workloads().join(AND)
     }
 
-    /// Returns the rate of each workload. They share that of the run.
+    /// Returns the number of workloads that share the run's rate. A user's program sets its own pace.
+    pub(crate) fn sharers(&self) -> f64 {
+        let ours = self
+            .beside
+            .iter()
+            .filter(|it| **it != subject::command::NAME);
+        (ours.count() + 1) as f64
+    }
+
+    /// Returns the rate of each of them.
     pub(crate) fn rate_of_each(&self) -> Rate {
         match self.run.rate {
-            Rate::PerSecond(all) => Rate::PerSecond(all / (self.beside.len() + 1) as f64),
+            Rate::PerSecond(all) => Rate::PerSecond(all / self.sharers()),
             Rate::Unlimited => Rate::Unlimited,
         }
     }
@@ -85,6 +94,22 @@ mod tests {
             let settings = config.workloads.of(WorkloadName("counter")).unwrap();
             assert!(settings.of::<workloads::Counters>().subtract);
         }
+    }
+
+    #[test]
+    fn a_users_program_is_never_steered_and_takes_none_of_the_rate() {
+        let mix = "workload: command+register, schedule: story, run: { rate: 80/s }";
+        assert!(
+            config(&format!("{{ {mix} }}"))
+                .unwrap_err()
+                .contains("workloads.command.run")
+        );
+        let config = config(&format!(
+            "{{ {mix}, workloads: {{ command: {{ run: a, check: b }} }} }}"
+        ))
+        .unwrap();
+        assert_eq!(config.all_workloads(), ["register", "command"]);
+        assert_eq!(config.rate_of_each(), Rate::PerSecond(80.0));
     }
 
     #[test]

@@ -81,7 +81,10 @@ pub(super) fn unserved(config: &Config, service: &kit::Service) -> Result<(), Fa
                 service.workloads().join(", ")
             )));
         }
-        if let Some(other) = all[..at].iter().find(|it| !service.keeps_apart(it, name)) {
+        // A user's program has its own data.
+        let is_rival =
+            |other: &&&str| *name != subject::command::NAME && !service.keeps_apart(other, name);
+        if let Some(other) = all[..at].iter().find(is_rival) {
             let hint = match crate::registry::is_adapter(&config.target.adapter) {
                 true => ", or put {space} into their requests",
                 false => "",

@@ -103,9 +103,9 @@ impl Stage {
             past: None,
         };
         let clients = together::driven(config.workload.0)?.open(setup())?;
-        let (further, mut all_counters) = together::open(&config, &ready.beside, &setup)?;
+        let (mut further, mut all_counters) = together::open(&config, &ready.beside, &setup)?;
         all_counters.insert(0, counters.clone());
-        further.iter().for_each(|it| it.hush_by(clients.hush()));
+        further.iter_mut().for_each(|it| it.hush_by(clients.hush()));
         let watch = watch(&config, &service, (&ready.dir, &ready.cluster, clock), ui);
         let first_fault = FirstFault::default();
         let sides = Sides {

@@ -229,7 +229,8 @@ impl<'a> Search<'a> {
             part.set("workload", text.as_str())?;
             // Each workload keeps its own rate.
             if let CallRate::PerSecond(each) = config.rate_of_each() {
-                part.set("run.rate", format!("{}/s", each * kept.len() as f64))?;
+                let rate = each * part.parts().0.config()?.sharers();
+                part.set("run.rate", format!("{rate}/s"))?;
             }
             // A story cannot steer every workload.
             let is_kept = part.config().is_ok()

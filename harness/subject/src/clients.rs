@@ -144,7 +144,7 @@ pub trait AnyClients: Send {
     fn hush(&self) -> Arc<AtomicBool>;
     /// Makes the clients obey this switch in place of their own.
     #[doc(hidden)]
-    fn hush_by(&self, _switch: Arc<AtomicBool>) {}
+    fn hush_by(&mut self, _switch: Arc<AtomicBool>) {}
     /// Returns the handle that tells clients which nodes are cut off.
     fn cut_off(&self) -> CutOff;
     /// Returns the handle that names a key in use, if the system can tell its owner.
@@ -641,7 +641,7 @@ impl<O: Codec> AnyClients for Typed<O> {
         self.writing.hush()
     }
 
-    fn hush_by(&self, switch: Arc<AtomicBool>) {
+    fn hush_by(&mut self, switch: Arc<AtomicBool>) {
         self.writing.hush_by(switch);
     }
 

@@ -499,6 +499,10 @@ impl AnyClients for Running {
         Arc::clone(&self.hush)
     }
 
+    fn hush_by(&mut self, switch: Arc<AtomicBool>) {
+        self.hush = switch;
+    }
+
     fn cut_off(&self) -> CutOff {
         self.cut_off.clone()
     }
