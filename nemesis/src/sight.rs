@@ -1,5 +1,5 @@
 //! Finds out which moments a run can see. Log lines need schism on the nodes. File operations also need its filesystem over the
-//! data directories. A script that waits for a moment it cannot see is refused. A search makes do with what there is.
+//! data directories. A script or story that waits for a moment it cannot see is refused. A search makes do with what there is.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use control::{Cluster, Node, System};
 
 use crate::{
     Arrangement, Capabilities, Case, Cue, FaultSpec, Faults, Kind, Place, Refusal, ScheduleSpec,
-    Survive, Trigger,
+    Survive, Trigger, story::Story,
 };
 
 /// The moments that a run watches.
@@ -32,6 +32,19 @@ impl Sight {
         capabilities: &mut Capabilities,
         exe: &Path,
     ) -> Result<Self, String> {
+        Self::find_also((schedule, faults), None, cluster, system, capabilities, exe)
+    }
+
+    /// The same, also for the moments of a story.
+    #[doc(hidden)]
+    pub fn find_also(
+        (schedule, faults): (&ScheduleSpec, &Faults),
+        story: Option<&Story>,
+        cluster: &Cluster,
+        system: &dyn System,
+        capabilities: &mut Capabilities,
+        exe: &Path,
+    ) -> Result<Self, String> {
         let searches =
             matches!(schedule.arrangement, Arrangement::Search(_)) && !faults.0.is_empty();
         let forgets = |fault: &FaultSpec| match fault {
@@ -44,7 +57,7 @@ impl Sight {
             names: faults.0.iter().any(|track| forgets(&track.fault)),
             ..Self::default()
         };
-        let cues = cues(schedule);
+        let (who, cues) = story.map_or(("script", cues(schedule)), |it| ("story", it.cues()));
         let mut refusal = |check: &dyn Fn(&mut Case<'_>)| {
             let refused = Case::examine(Kind::Disk, cluster, system, capabilities, exe, check);
             refused.into_iter().next().map(|Refusal { why, .. }| why)
@@ -57,7 +70,7 @@ impl Sight {
                 ));
             }
             if let Some(why) = refusal(&|case| case.aims(std::slice::from_ref(&aim))) {
-                return Err(format!("the script waits for a moment on {at}, but {why}"));
+                return Err(format!("the {who} waits for a moment on {at}, but {why}"));
             }
         }
         let files = |case: &mut Case<'_>| {
@@ -82,7 +95,7 @@ impl Sight {
             None => Ok(false),
             Some(None) => Ok(true),
             Some(Some(why)) if asked => Err(format!(
-                "the script waits for {what}, which cannot be seen here: {why}"
+                "the {who} waits for {what}, which cannot be seen here: {why}"
             )),
             Some(Some(why)) => {
                 lacks.push(format!("the search cannot see {what}: {why}"));

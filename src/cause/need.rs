@@ -43,6 +43,13 @@ pub(crate) enum Met {
     Yes,
 }
 
+/// Returns a moment without what differs between the runs of one bug.
+fn plain(moment: &str) -> &str {
+    moment
+        .trim_start_matches("first-")
+        .trim_end_matches(" while starting")
+}
+
 impl Need {
     pub(crate) fn new(fault: Kind, how: &str) -> Self {
         Self {
@@ -63,10 +70,7 @@ impl Need {
     }
 
     fn of(fault: Kind, facts: Facts) -> Self {
-        let moment = facts.moment.as_deref().map(|it| {
-            it.trim_start_matches("first-")
-                .trim_end_matches(" while starting")
-        });
+        let moment = facts.moment.as_deref().map(plain);
         let how = match (fault, facts.trouble) {
             (Kind::Disk, Some(trouble)) if trouble.only_delays() => SLOW,
             (Kind::Disk, Some(Trouble::EioRead)) => "read",
@@ -109,7 +113,11 @@ impl Need {
             Verb::Chore(name) => name,
             _ => "",
         };
-        Some(Self::new(step.verb.kind()?, how))
+        let moment = step.moment.iter().map(|it| plain(&it.moment()).to_owned());
+        Some(Self {
+            at: moment.collect(),
+            ..Self::new(step.verb.kind()?, how)
+        })
     }
 
     /// Returns the fault without what it took and where it fell.

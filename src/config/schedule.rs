@@ -117,9 +117,17 @@ impl Schedule {
         }
     }
 
+    /// Returns the story.
+    pub(crate) fn story(&self) -> Option<&Story> {
+        match self {
+            Self::Story(story) => Some(story),
+            _ => None,
+        }
+    }
+
     /// Returns whether it is a story in episodes.
     pub(crate) fn has_episodes(&self) -> bool {
-        matches!(self, Self::Story(story) if story.has_episodes())
+        self.story().is_some_and(Story::has_episodes)
     }
 
     /// Returns whether the faults go on after a crash, whatever else is asked for.
@@ -172,7 +180,17 @@ impl Config {
     /// Returns the key of a value that does not fit the schedule, and the reason.
     pub(super) fn misfit(&self) -> Option<(&'static str, String)> {
         let (kinds, time, workload) = (self.faults.kinds(), self.run.time.0, self.workload.0);
-        let has_only = |allowed: &[Kind]| kinds.iter().all(|kind| allowed.contains(kind));
+        let steps = self
+            .schedule
+            .story()
+            .and_then(Story::steps)
+            .unwrap_or_default();
+        let is_written = |kind: &Kind| steps.iter().any(|it| it.verb.kind() == Some(*kind));
+        let has_only = |allowed: &[Kind]| {
+            kinds
+                .iter()
+                .all(|kind| allowed.contains(kind) || is_written(kind))
+        };
         let lab = self
             .cluster
             .lab
@@ -219,14 +237,17 @@ impl Config {
             ),
             Schedule::Story(story) if story.has_episodes() => {
                 let why = format!(
-                    "episodes take only {}",
+                    "episodes take only {}, and what a written step injects",
                     EPISODE_KINDS.map(Kind::word).join(", ")
                 );
                 bad("faults", &why).filter(|_| !has_only(&EPISODE_KINDS))
             }
             Schedule::Story(_) if !has_only(&KINDS) => bad(
                 "faults",
-                &format!("a story takes only {}", KINDS.map(Kind::word).join(", ")),
+                &format!(
+                    "a story takes only {}, and what a written step injects",
+                    KINDS.map(Kind::word).join(", ")
+                ),
             ),
             Schedule::Story(_) if !can_be_read(workload) => bad(
                 "workload",

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use history::fault::{FaultId, FaultSpan, NOT_INJECTED};
 use kit::Service;
-use nemesis::{Arrangement, Attempt, FaultSpec, Taken, story::Story};
+use nemesis::{Arrangement, Attempt, FaultSpec, Taken};
 use reports::account::{Account, Sort, State};
 use runner::store::RunDir;
 use subject::{
@@ -134,8 +134,8 @@ pub(super) fn write(dir: &RunDir, account: &Account) -> Result<(), Failure> {
 /// Returns the names of the written steps, or `None` if the faults are drawn.
 fn steps(config: &Config) -> Option<Vec<String>> {
     let texts = match &config.schedule {
-        Schedule::Story(Story::Written(steps)) => {
-            Vec::from_iter(steps.iter().map(|it| Some(it.to_string())))
+        Schedule::Story(story) => {
+            Vec::from_iter(story.steps()?.iter().map(|it| Some(it.to_string())))
         }
         schedule => match &schedule.live()?.arrangement {
             Arrangement::Script(lines) | Arrangement::Sequence { steps: lines, .. } => {

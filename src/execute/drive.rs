@@ -24,7 +24,7 @@ use subject::{
 };
 
 use super::{
-    account, episodes,
+    account,
     judge::judge,
     planned,
     recover::{Driven, recover},
@@ -203,9 +203,6 @@ async fn drive(
                 Arrangement::Search(options) => search::play(stage, options, clients).await,
                 _ => planned::play(stage, spec, clients).await,
             },
-            Schedule::Story(steps) if steps.has_episodes() => {
-                episodes::play(stage, steps, clients).await
-            }
             Schedule::Story(steps) => story::play(stage, steps, clients).await,
             Schedule::Sweep(_) => stage.work(clients).await,
             Schedule::Crashes(_) => unreachable!("crash states have no live cluster"),

@@ -205,7 +205,8 @@ fn faults(config: &Config, cluster: Cluster, system: &dyn System) -> Result<(), 
     if let Schedule::Story(story) = &config.schedule
         && let Some((at, why)) = story.mistake(cluster, system)
     {
-        return Err(config.mistake(&format!("schedule.story.{at}"), &[], &why));
+        let key = String::from_iter(story.key().map(|it| format!("{it}.")));
+        return Err(config.mistake(&format!("schedule.story.{key}{at}"), &[], &why));
     }
     refuse::leaderless(config, system)?;
     let refused = |faults: &Faults| -> Vec<Refusal> {
@@ -238,7 +239,7 @@ fn faults(config: &Config, cluster: Cluster, system: &dyn System) -> Result<(), 
             .chain([kind]),
     );
     let is_written = config.schedule.script().is_some()
-        || matches!(config.schedule, Schedule::Story(Story::Written(_)));
+        || config.schedule.story().and_then(Story::steps).is_some();
     let why = refuse::unsupported(system, &refused(&faults)).message;
     Err(config.mistake(if is_written { "schedule" } else { "faults" }, &words, &why))
 }

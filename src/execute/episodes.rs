@@ -1,26 +1,27 @@
-//! Tells a story in episodes: its steps follow each other at once, while the clients wait for the calls of earlier ones.
+//! The program's part of each step of a story: its calls, and the progress that it demands. In episodes, the clients still wait for the
+//! calls of earlier steps. In a quiet story, they make one call after the other.
 
 use std::{
-    sync::Arc,
+    cell::RefCell,
     time::{Duration, Instant},
 };
 
 use history::Nanos;
 use nemesis::{
-    Life, Switch,
-    story::{Director, Story, Tally, Told, Verb},
+    Kind, Life, Switch,
+    story::{Director, Story, Told, Verb},
 };
-use reports::Window;
-use runner::blocking;
 use subject::{
-    clients::AnyClients,
     exit::Failure,
     health::{self, Asked, Entry, Remark, Stalled, Standstill, Writes},
+    quiet::{Heard, Wish},
     steered::{Errand, Helm},
 };
 
-use super::{heal::seen, overload::Waits, patience::PATIENCE, stage::Stage};
-use crate::process::bug_report;
+use super::{heal::seen, overload::Waits, patience::PATIENCE, stage::Stage, story::Clients};
+
+/// How long the nodes are waited for while others are absent, if the system makes no promise for that case.
+const GLANCE: Duration = Duration::from_secs(2);
 
 /// The time between two looks for an answer.
 const BEAT: Duration = Duration::from_millis(1);
@@ -28,41 +29,8 @@ const BEAT: Duration = Duration::from_millis(1);
 /// The shortest and the longest time after which a call that is not answered gets a successor.
 const AGAIN: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(300));
 
-/// Tells the story, and returns the time that it took.
-pub(super) async fn play(
-    stage: &Arc<Stage>,
-    story: &Story,
-    clients: &mut dyn AnyClients,
-) -> Result<Window, Failure> {
-    let (helm, from) = (
-        Helm::new(stage.watch.cluster.members().len()),
-        stage.watch.clock.now(),
-    );
-    let (own, story, steering) = (Arc::clone(stage), story.clone(), helm.clone());
-    clients.expect_writes();
-    let telling = blocking(move || {
-        let told = bug_report::caught(|| {
-            with_switch(&own, |switch| tell(&own, &story, switch, &steering))
-        });
-        steering.end();
-        told.flatten()
-    });
-    let calling = async {
-        clients
-            .steered(&stage.enough, helm)
-            .await
-            .inspect_err(|_| stage.enough.stop())
-    };
-    let (told, called) = tokio::join!(telling, calling);
-    called?;
-    told.map(|()| Window {
-        from,
-        until: stage.watch.clock.now(),
-    })
-}
-
 /// Leads the packets between the nodes through a switch during `work`, if they are those of the run's own lab.
-fn with_switch(
+pub(super) fn with_switch(
     stage: &Stage,
     work: impl FnOnce(Option<Switch>) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
@@ -97,91 +65,25 @@ fn with_switch(
     worked.and(tap.close().map_err(Into::into))
 }
 
-fn tell(stage: &Stage, story: &Story, switch: Option<Switch>, helm: &Helm) -> Result<(), Failure> {
-    let (watch, is_over) = (&stage.watch, || stage.enough.is_stopped());
-    let (began, has_switch) = (Instant::now(), switch.is_some());
-    let writes = || helm.written();
-    let director = Director::new(
-        (&stage.injector, switch),
-        (story, &stage.config.faults, stage.seed),
-        &is_over,
-        &writes,
-    );
-    let mut scene = Scene {
-        stage,
-        helm,
-        director: director.map_err(Failure::usage)?,
-        is_loaded: false,
-        flooded: Vec::new(),
-        all_read: false,
-        must_send: matches!(story, Story::Written(_)) && !stage.config.run.optional_steps,
-    };
-    let (mut tally, mut written) = (Tally::default(), Ok(()));
-    let progress = stage
-        .progress
-        .get_or_init(|| scene.director.progress().clone());
-    let mut goes_on = scene.open();
-    while goes_on
-        && written.is_ok()
-        && !is_over()
-        && let Some(step) = scene.director.step(began.elapsed() < stage.time())
-    {
-        if step.needs_switch() && !has_switch {
-            progress.miss("only a lab of the run's own has a switch");
-            continue;
-        }
-        let acted = scene.director.act(step);
-        let Ok((told, nodes)) = acted.inspect_err(|why| {
-            progress.miss(why);
-            watch
-                .ui
-                .warn(&format!("the story ends here, because {why}"))
-        }) else {
-            break;
-        };
-        written = watch.dir.append_json(Told::FILE, &told);
-        tally.add(&told);
-        if let Verb::Episode(_) = told.step.verb {
-            watch.ui.line(&told.step.to_string());
-        }
-        goes_on = scene.call(&told, &nodes);
-    }
-    if !goes_on && !is_over() {
-        progress.miss("the cluster was not well");
-        watch
-            .ui
-            .note("the story ends here, because the cluster is not well");
-    }
-    if goes_on
-        && !is_over()
-        && let Some(told) = scene.director.last_change()
-    {
-        written = written.and(watch.dir.append_json(Told::FILE, &told));
-        tally.add(&told);
-    }
-    // The end of the run tries again, and reports what stays.
-    let _ = scene.director.heal_all();
-    let (time, failover) = (
-        began.elapsed().as_secs_f64(),
-        scene.director.failover().as_millis(),
-    );
-    watch.ui.note(&format!(
-        "story: {tally} in {time:.0} s; T was {failover} ms; {} lists the steps",
-        Told::FILE
-    ));
-    Ok(written?)
-}
-
-struct Scene<'a> {
+/// A story in progress, with its clients.
+pub(super) struct Scene<'a> {
     stage: &'a Stage,
-    helm: &'a Helm,
-    director: Director<'a>,
+    clients: &'a Clients,
+    pub(super) director: Director<'a>,
     is_loaded: bool,
     flooded: Vec<usize>,
     /// Whether every node answered reads before the first fault.
     all_read: bool,
     /// Whether a step waits to see that its calls have begun.
     must_send: bool,
+    /// Whether a majority gets the whole recovery time to answer while other nodes are absent.
+    is_patient: bool,
+    /// Whether a step since the last `look` has done more than to call and to wait.
+    has_changed: bool,
+    /// Whether the next `look` also asks the nodes that are cut off.
+    must_glance: bool,
+    /// What the last writes of a quiet story have shown.
+    heard: RefCell<Heard>,
 }
 
 /// What keeps nodes from agreeing.
@@ -195,9 +97,33 @@ enum Lack {
     Health,
 }
 
-impl Scene<'_> {
-    /// Learns how the healthy cluster answers. Returns false if it takes no write.
-    fn open(&mut self) -> bool {
+impl<'a> Scene<'a> {
+    pub(super) fn new(
+        stage: &'a Stage,
+        story: &Story,
+        clients: &'a Clients,
+        director: Director<'a>,
+    ) -> Self {
+        Self {
+            stage,
+            clients,
+            director,
+            is_loaded: false,
+            flooded: Vec::new(),
+            all_read: false,
+            must_send: story.steps().is_some() && !stage.config.run.optional_steps,
+            is_patient: !matches!(story, Story::Drawn(walk) if !walk.majority),
+            has_changed: false,
+            must_glance: false,
+            heard: RefCell::default(),
+        }
+    }
+
+    /// Learns how the healthy cluster answers. Returns false if it is not well.
+    pub(super) fn open(&mut self) -> bool {
+        if self.director.is_quiet() {
+            return self.look();
+        }
         let all = self.director.running();
         let is_ready = self.writes(&all, self.stage.settle);
         self.all_read = crate::config::can_be_read(self.stage.config.workload.0)
@@ -206,27 +132,50 @@ impl Scene<'_> {
     }
 
     /// Makes the calls of a step. Returns false if more steps would only hide what has gone wrong.
-    fn call(&mut self, told: &Told, nodes: &[usize]) -> bool {
+    pub(super) fn call(&mut self, told: &mut Told, nodes: &[usize]) -> bool {
         let (verb, settle, time) = (&told.step.verb, self.stage.settle, self.director.failover());
-        match verb {
-            Verb::Load => self.is_loaded = true,
-            Verb::Flood => self.flooded = self.callable(nodes),
-            Verb::Settle | Verb::Agree => (self.is_loaded, self.flooded) = (false, Vec::new()),
-            _ => {}
+        let is_quiet = self.director.is_quiet();
+        if !is_quiet {
+            self.steer(verb, nodes);
         }
-        let running = self.callable(&self.director.running());
-        self.helm.flood(
-            running
-                .iter()
-                .copied()
-                .filter(|at| self.flooded.contains(at))
-                .collect(),
-        );
-        self.helm
-            .load(if self.is_loaded { running } else { Vec::new() });
+        match verb {
+            Verb::Look | Verb::Read => {}
+            Verb::Calls(_) | Verb::Write | Verb::Try | Verb::Measure | Verb::Wait(_) => {
+                self.must_glance = true
+            }
+            _ => {
+                self.has_changed = true;
+                self.must_glance |= verb.kind() == Some(Kind::Partition);
+            }
+        }
+        // Only a step that names its nodes calls those that are absent.
+        let present = self.director.present();
+        let nodes = match is_quiet && told.step.node.is_none() && !nodes.is_empty() {
+            true => &present[..],
+            false => nodes,
+        };
         let began = Instant::now();
         match *verb {
+            Verb::Look => return self.look(),
+            Verb::Calls(count) if is_quiet => {
+                told.calls = self
+                    .wish(Wish::Calls(count), &self.callable(nodes), settle)
+                    .writes;
+                if count > 0 && told.calls.is_empty() {
+                    self.director.progress().miss("no call was made");
+                }
+            }
+            Verb::Write if is_quiet => {
+                let goes_on = self.demand(told.at, &self.director.connected(nodes), false);
+                told.calls.extend(self.heard.take().writes.pop());
+                return goes_on;
+            }
             _ if nodes.is_empty() => {}
+            Verb::Read if is_quiet => {
+                let is_due =
+                    self.director.has_majority() && nodes.iter().all(|at| present.contains(at));
+                self.read(nodes, if is_due { self.patience() } else { GLANCE })
+            }
             Verb::Send(count) => {
                 self.send(&self.callable(nodes).repeat(count as usize), Errand::Burst)
             }
@@ -258,29 +207,131 @@ impl Scene<'_> {
                     *verb == Verb::Agree,
                 );
             }
+            Verb::Settle if is_quiet => return self.writes(&present, settle),
             Verb::Settle => return self.lack(&self.director.running(), true, settle).is_none(),
             _ => {}
         }
         true
     }
 
+    /// Keeps up the load that steps have asked for.
+    fn steer(&mut self, verb: &Verb, nodes: &[usize]) {
+        match verb {
+            Verb::Load => self.is_loaded = true,
+            Verb::Flood => self.flooded = self.callable(nodes),
+            Verb::Settle | Verb::Agree => (self.is_loaded, self.flooded) = (false, Vec::new()),
+            _ => {}
+        }
+        let running = self.callable(&self.director.running());
+        self.helm().flood(
+            running
+                .iter()
+                .copied()
+                .filter(|at| self.flooded.contains(at))
+                .collect(),
+        );
+        self.helm()
+            .load(if self.is_loaded { running } else { Vec::new() });
+    }
+
     fn callable(&self, nodes: &[usize]) -> Vec<usize> {
-        self.stage.callable(nodes, &self.director.running())
+        let rest = match self.director.is_quiet() {
+            true => self.director.present(),
+            false => self.director.running(),
+        };
+        self.stage.callable(nodes, &rest)
+    }
+
+    fn helm(&self) -> Helm {
+        self.clients.helm()
+    }
+
+    /// Makes the calls of a quiet step, and waits for them.
+    fn wish(&self, wish: Wish, nodes: &[usize], within: Duration) -> Heard {
+        let nodes = nodes.to_vec();
+        let heard = self.clients.alone(move |stage, clients| {
+            Box::pin(async move { Ok(clients.step(&stage.enough, (wish, &nodes), within).await?) })
+        });
+        heard.unwrap_or_default()
+    }
+
+    /// Reads on these nodes until each has answered, or the time is up.
+    fn read(&self, nodes: &[usize], within: Duration) {
+        match self.director.is_quiet() {
+            true => _ = self.wish(Wish::Reads, &self.callable(nodes), within),
+            false if self.all_read => _ = self.unread(nodes, within),
+            false => _ = self.unread(nodes, self.director.failover() / 4),
+        }
+    }
+
+    fn is_whole(&self) -> bool {
+        self.director.present().len() == self.stage.watch.cluster.nodes().len()
+            && self.director.troubled().is_empty()
+            && self.director.links().is_none()
+    }
+
+    /// Returns the time that the nodes which are present get to answer.
+    fn patience(&self) -> Duration {
+        let is_promised = self.is_patient && self.director.troubled().is_empty();
+        match self.is_whole() || is_promised {
+            true => self.stage.settle,
+            false => GLANCE,
+        }
+    }
+
+    /// Waits for the cluster, and reads its nodes. Returns false if a node is broken. What it does wrong, the end of the run judges.
+    fn look(&mut self) -> bool {
+        let (stage, has_changed) = (self.stage, std::mem::take(&mut self.has_changed));
+        let (watch, is_whole) = (&stage.watch, self.is_whole());
+        // A node that is cut off may serve old data. Usually, it does not answer.
+        if std::mem::take(&mut self.must_glance) {
+            let cut_off = stage.callable(&self.director.cut_off(), &[]);
+            match self.director.is_quiet() {
+                true => _ = self.wish(Wish::Glance, &cut_off, GLANCE),
+                false => self.send(&cut_off, Errand::Reads),
+            }
+        }
+        if is_whole
+            && has_changed
+            && watch
+                .system
+                .check_health(&watch.cluster, stage.settle)
+                .is_err()
+        {
+            return false;
+        }
+        if self.director.has_majority() {
+            self.read(&self.director.present(), self.patience());
+        }
+        // A fault such as a full disk may excuse the end of a server.
+        let (nodes, troubled) = (watch.cluster.nodes(), self.director.troubled());
+        let is_gone = |node: &control::Node| {
+            has_changed
+                && troubled.iter().all(|at| nodes[*at].name != node.name)
+                && stage.injector.look_at(node) == Life::Gone
+        };
+        let gone = watch.cluster.on_each(nodes, |node, _| Ok(is_gone(node)));
+        let is_gone = gone.into_iter().flatten().any(|is_gone| is_gone);
+        !(is_gone || is_whole && watch.differs(&stage.enough))
     }
 
     fn send(&self, nodes: &[usize], errand: Errand) {
-        let begun = || nodes.iter().map(|it| self.helm.begun(*it)).sum::<u64>();
+        let begun = || nodes.iter().map(|it| self.helm().begun(*it)).sum::<u64>();
         let before = begun();
-        let order = || nodes.iter().for_each(|node| self.helm.send(*node, errand));
+        let order = || {
+            nodes
+                .iter()
+                .for_each(|node| self.helm().send(*node, errand))
+        };
         order();
-        self.insist(self.director.failover(), || {}, || self.helm.has_sent());
+        self.insist(self.director.failover(), || {}, || self.helm().has_sent());
         let has_begun = || nodes.is_empty() || begun() > before;
         if !self.must_send || has_begun() || self.insist(AGAIN.1, || {}, has_begun) {
             return;
         }
         // If a node has few clients, all may still wait for earlier calls.
         let again = || {
-            if self.helm.has_sent() && !has_begun() {
+            if self.helm().has_sent() && !has_begun() {
                 order();
             }
         };
@@ -297,7 +348,9 @@ impl Scene<'_> {
             .callable(&self.director.running())
             .into_iter()
             .filter(|at| !nodes.contains(at));
-        others.for_each(|node| self.helm.send(node, Errand::Reads));
+        if !self.director.is_quiet() {
+            others.for_each(|node| self.helm().send(node, Errand::Reads));
+        }
         self.writes(nodes, self.director.hope(self.stage.settle))
     }
 
@@ -319,35 +372,40 @@ impl Scene<'_> {
 
     /// Returns whether one of these nodes takes a write in time.
     fn writes(&self, nodes: &[usize], within: Duration) -> bool {
-        self.helm.listen();
+        if self.director.is_quiet() {
+            self.heard
+                .replace(self.wish(Wish::Write, &self.callable(nodes), within));
+            return self.heard.borrow().has_written;
+        }
+        self.helm().listen();
         let nodes = self.callable(nodes);
         let mut turns = nodes.iter().cycle();
         let ask = || {
             turns
                 .next()
                 .into_iter()
-                .for_each(|node| self.helm.send(*node, Errand::Write))
+                .for_each(|node| self.helm().send(*node, Errand::Write))
         };
         self.insist(within, ask, || {
             nodes
                 .iter()
-                .any(|node| self.helm.replies(*node).has_written)
+                .any(|node| self.helm().replies(*node).has_written)
         })
     }
 
     /// Returns one of these nodes that answers no read in time.
     fn unread(&self, nodes: &[usize], within: Duration) -> Option<usize> {
-        self.helm.listen();
+        self.helm().listen();
         let nodes = self.callable(nodes);
         let silent = || {
             nodes
                 .iter()
                 .copied()
-                .filter(|node| !self.helm.replies(*node).has_read)
+                .filter(|node| !self.helm().replies(*node).has_read)
         };
         self.insist(
             within,
-            || silent().for_each(|node| self.helm.send(node, Errand::Reads)),
+            || silent().for_each(|node| self.helm().send(node, Errand::Reads)),
             || silent().next().is_none(),
         );
         silent().next()
@@ -449,16 +507,27 @@ impl Scene<'_> {
             }
         }
         let asked = |at: &usize| {
-            let replies = watch
-                .cluster
-                .members()
-                .get(*at)
-                .map(|_| self.helm.replies(*at))
-                .unwrap_or_default();
+            let (refused, refusal, has_served) = match self.director.is_quiet() {
+                true => {
+                    let own = self
+                        .heard
+                        .borrow()
+                        .refused
+                        .get(*at)
+                        .cloned()
+                        .unwrap_or_default();
+                    (own.0, own.1, false)
+                }
+                false => {
+                    let member = watch.cluster.members().get(*at);
+                    let own = member.map(|_| self.helm().replies(*at)).unwrap_or_default();
+                    (own.refused, own.refusal, own.has_read)
+                }
+            };
             Asked {
-                seen: seen(watch, &all[*at].name, &replies.refusal),
-                has_served: replies.has_read,
-                refused: replies.refused,
+                seen: seen(watch, &all[*at].name, &refusal),
+                has_served,
+                refused,
             }
         };
         let absent = (0..all.len())
@@ -476,6 +545,9 @@ impl Scene<'_> {
             writes,
         }));
         stalled.links = self.director.links();
+        if self.director.is_quiet() && stalled.links.is_none() {
+            return false;
+        }
         stalled.is_cured = stalled.links.is_some()
             && self.director.heal_all().is_ok()
             && self.lack(nodes, agree, *settle).is_none();

@@ -2,7 +2,7 @@
 
 use nemesis::{
     Filesystem, Kind, Time,
-    story::{Told, Verb},
+    story::{Role, Told, Verb, While},
 };
 use reports::bug::FaultWords;
 
@@ -10,9 +10,23 @@ use reports::bug::FaultWords;
 const CALLS: usize = 8;
 
 /// Returns a step of a story as an order for someone who would do it by hand.
-pub(super) fn of_step(Told { step, calls, .. }: &Told) -> String {
+pub(super) fn of_step(told: &Told) -> String {
+    match (told.step.when(), &told.step.verb) {
+        (None, _) => order(told),
+        (Some(when), Verb::Wait(While::Fixed(time))) if time.0.is_zero() => {
+            format!("Wait for {when}.")
+        }
+        (Some(when), _) => format!(
+            "Without waiting for the last step to settle, watch for {when}. Just then: {}",
+            order(told)
+        ),
+    }
+}
+
+fn order(Told { step, calls, .. }: &Told) -> String {
     let role = step
         .role
+        .filter(|it| *it != Role::There)
         .map(|role| format!(" (a {})", role.word()).replace("a leader", "the leader"));
     let node = step.node.clone().unwrap_or_default() + &role.unwrap_or_default();
     let (first, more) = calls.split_at(calls.len().min(CALLS));
@@ -113,6 +127,20 @@ pub(super) fn of_step(Told { step, calls, .. }: &Told) -> String {
             format!("Remove {node} from the cluster, delete its data, and add it again.")
         }
         Verb::Lead => format!("Hand the leadership to {node}."),
+        Verb::Inject(kind) => {
+            let nodes = if step.node.is_some() {
+                &node
+            } else {
+                "some nodes"
+            };
+            format!(
+                "Inject {kind}: {}.",
+                of(*kind).cause.replace("{nodes}", nodes)
+            )
+        }
+        Verb::End(Some(kind)) => format!("End the fault {kind}."),
+        Verb::End(None) => "End all faults.".to_owned(),
+        Verb::Look => "Wait until the nodes that run have settled, and read on each.".to_owned(),
         _ => step.to_string(),
     }
 }

@@ -6,7 +6,7 @@ use std::{path::Path, time::Duration};
 use history::Nanos;
 use nemesis::{
     Line, Time, Trigger,
-    story::{Step, Story, Told},
+    story::{Step, Told, Verb},
 };
 use reports::{
     RunMeta,
@@ -135,7 +135,11 @@ pub(crate) fn set_script(layers: &mut Layers, lines: &[Line]) -> Result<(), Fail
 /// Makes the schedule a story with these steps. They were recorded, and another cluster may elect other leaders, so none is demanded.
 pub(crate) fn set_story(layers: &mut Layers, steps: &[Step]) -> Result<(), Failure> {
     layers.set("run.optional_steps", true.into(), RECORD)?;
-    let steps = Value::from_iter(steps.iter().map(Step::to_string));
+    let key = (layers.config()?.schedule.story()).and_then(|it| it.with_steps(steps).key());
+    let mut steps = Value::from_iter(steps.iter().map(Step::to_string));
+    if let Some(key) = key {
+        steps = Value::Mapping([(key.into(), steps)].into_iter().collect());
+    }
     layers.set(
         "schedule",
         Value::Mapping([(STORY.into(), steps)].into_iter().collect()),
@@ -172,16 +176,22 @@ pub(crate) fn text(layers: &Layers, lines: &[Line], file: &Path) -> Result<Strin
     }
     let schedule = layers.config()?.schedule;
     let (mut text, crashes) = (String::new(), schedule.crashes().is_some());
+    let story = schedule
+        .story()
+        .and_then(|it| Some((it.key(), it.steps()?)));
+    // The options of an injected fault are not in its step.
+    let injects = (story.iter().flat_map(|it| it.1)).any(|it| matches!(it.verb, Verb::Inject(_)));
     for (key, value) in changed.as_mapping().into_iter().flatten() {
-        if crashes || key != "faults" && key != "schedule" {
+        if crashes || (injects || key != "faults") && key != "schedule" {
             text.push_str(&format!("{}: {}\n", flow(key), flow(value)));
         }
     }
-    if let Schedule::Story(Story::Written(steps)) = &schedule {
+    if let Some((key, steps)) = story {
+        let (key, indent) = key.map_or((String::new(), ""), |it| (format!("    {it}:\n"), "  "));
         let steps = steps
             .iter()
-            .map(|step| format!("    - {}\n", flow(&step.to_string().into())));
-        return Ok(text + "schedule:\n  story:\n" + &String::from_iter(steps));
+            .map(|step| format!("{indent}    - {}\n", flow(&step.to_string().into())));
+        return Ok(text + "schedule:\n  story:\n" + &key + &String::from_iter(steps));
     }
     text.push_str(match lines.is_empty() {
         true if crashes => "",

@@ -368,6 +368,15 @@ impl Injector {
         Some((trap, spec))
     }
 
+    /// Returns the nodes that a fault has struck, while it is in force.
+    pub(crate) fn struck_by(&self, fault: FaultId) -> Vec<String> {
+        let Ok(Some(plan)) = self.registry.take(fault, Instant::now() + ANSWER) else {
+            return Vec::new();
+        };
+        self.registry.give_back(fault);
+        plan.nodes.clone()
+    }
+
     /// Does work that has a time limit on a thread of its own. The injector waits for the thread when it is dropped.
     pub(crate) fn aside(&self, work: impl FnOnce() + Send + 'static) {
         let mut threads = self

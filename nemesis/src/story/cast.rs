@@ -1,7 +1,6 @@
 //! What a story has done to each node so far, and which node plays which part of a written story.
 
 use control::{Group, Layout};
-use history::fault::FaultId;
 
 use super::{Role, Step, Verb};
 
@@ -11,13 +10,13 @@ const LATELY: u32 = 6;
 pub(super) struct Member {
     pub(super) name: String,
     /// The name under which a written story means it.
-    part: String,
-    /// The fault that keeps it down or cut off, and the verb that ends this fault.
-    pub(super) absent: Option<(FaultId, Verb)>,
+    pub(super) part: String,
+    /// The verb that ends the fault which keeps it down or cut off.
+    pub(super) absent: Option<Verb>,
     /// Whether there were calls during its absence.
     pub(super) is_behind: bool,
     /// Whether any step has named it.
-    has_played: bool,
+    pub(super) has_played: bool,
     /// The number of the step at which it came back.
     returned: Option<u32>,
 }
@@ -71,9 +70,9 @@ impl Cast {
     }
 
     /// Returns the positions of the nodes that have left their group.
-    pub(super) fn removed(&self) -> Vec<usize> {
+    fn removed(&self) -> Vec<usize> {
         (0..self.members.len())
-            .filter(|at| matches!(self.members[*at].absent, Some((_, Verb::Grow))))
+            .filter(|at| matches!(self.members[*at].absent, Some(Verb::Grow)))
             .collect()
     }
 
@@ -129,7 +128,7 @@ impl Cast {
         if matches!(verb, Verb::Start | Verb::Heal | Verb::Grow) {
             let ends = |at: &usize| {
                 let (member, is_any) = (&self.members[*at], written.node.is_none());
-                (is_any || is_meant(member)) && member.absent.iter().any(|(_, end)| end == verb)
+                (is_any || is_meant(member)) && member.absent.as_ref() == Some(verb)
             };
             let ended = (0..self.members.len()).filter(ends);
             return ended.map(|at| self.step(verb.clone(), at)).collect();
@@ -172,13 +171,13 @@ impl Cast {
     }
 
     /// Returns the node that a step names by its real name.
-    pub(super) fn member(&mut self, step: &Step) -> Option<&mut Member> {
+    fn member(&mut self, step: &Step) -> Option<&mut Member> {
         let mut all = self.members.iter_mut();
         all.find(|member| Some(&member.name) == step.node.as_ref())
     }
 
-    /// Takes note of a step that was carried out with this fault.
-    pub(super) fn follow(&mut self, step: &Step, fault: FaultId) {
+    /// Takes note of a step that was carried out.
+    pub(super) fn follow(&mut self, step: &Step) {
         self.steps += 1;
         let now = self.steps;
         let Some(member) = self.member(step) else {
@@ -187,9 +186,9 @@ impl Cast {
         };
         member.has_played = true;
         match step.verb {
-            Verb::Stop | Verb::Kill => member.absent = Some((fault, Verb::Start)),
-            Verb::Cut => member.absent = Some((fault, Verb::Heal)),
-            Verb::Shrink => member.absent = Some((fault, Verb::Grow)),
+            Verb::Stop | Verb::Kill => member.absent = Some(Verb::Start),
+            Verb::Cut => member.absent = Some(Verb::Heal),
+            Verb::Shrink => member.absent = Some(Verb::Grow),
             Verb::Start | Verb::Heal | Verb::Replace | Verb::Grow => {
                 (member.absent, member.is_behind, member.returned) = (None, false, Some(now));
             }

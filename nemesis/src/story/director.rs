@@ -1,5 +1,4 @@
-//! Carries out the steps of a story in episodes. Unlike the [`Teller`](super::Teller), it lets nothing settle between them. Calls are the
-//! work of its caller.
+//! Carries out the steps of a story, and keeps track of the nodes. Calls are the work of its caller.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -8,22 +7,22 @@ use std::{
     time::{Duration, Instant},
 };
 
-use history::{
-    Outcome,
-    fault::{FaultEvent, FaultId},
-};
+use history::fault::{FaultEvent, FaultId};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_pcg::Pcg64;
 
 use super::{
     Role, Step, Story, Told, Verb,
+    ambush::Waiting,
+    cast::Cast,
     groups::Groups,
-    network::{Network, between, heal},
+    network::{Network, between},
+    quiet::Quiet,
+    strikes::Lasting,
     tactics::{Means, Tactic, Tactician},
 };
 use crate::{
-    Faults, Injector, Order, Progress, Switch,
-    inject::at_once,
+    Faults, Injector, Progress, Switch,
     scope::ALL,
     switch::{Link, Rule},
 };
@@ -48,21 +47,48 @@ const STARTING: Duration = Duration::from_secs(3);
 /// Why a step for connections has done nothing.
 const UNUSED: &str = "no connection has used these links";
 
-/// A story in episodes that is in progress.
-pub struct Director<'a> {
-    pub(super) injector: &'a Arc<Injector>,
-    faults: &'a Faults,
-    is_over: &'a (dyn Fn() -> bool + Sync),
+/// What has become of a step.
+#[non_exhaustive]
+pub struct Acted {
+    /// The step, as it was taken.
+    pub told: Told,
+    /// The positions of its nodes. There are none if it was not taken.
+    pub nodes: Vec<usize>,
+    /// Whether it belongs in the record. It does not if it follows by itself, or if it has changed nothing.
+    pub is_recorded: bool,
+}
+
+/// A step whose nodes are known.
+pub(super) struct Aimed {
+    /// The step, with their real names.
+    pub(super) step: Step,
+    /// The step as it was written, if its nodes would be others in another run.
+    written: Option<Step>,
+    pub(super) nodes: Vec<usize>,
+    others: Vec<usize>,
+}
+
+/// A story in progress. `W` counts the writes.
+pub struct Director<'a, W: ?Sized = dyn Fn() -> u64 + 'a> {
+    pub(super) injector: &'a Injector,
+    /// The injector, if threads can have it.
+    pub(super) shared: Option<&'a Arc<Injector>>,
+    pub(super) faults: &'a Faults,
+    pub(super) is_over: &'a (dyn Fn() -> bool + Sync),
     /// Returns the number of writes that have succeeded.
-    written: &'a dyn Fn() -> u64,
+    written: &'a W,
     pub(super) network: Network<'a>,
     pub(super) groups: Groups,
     /// The nodes among which a leader is looked for: the group of the present episode.
     pub(super) focus: Vec<usize>,
     tactician: Option<Tactician>,
-    due: VecDeque<Step>,
-    /// The name under which the steps mean each node.
-    parts: Vec<String>,
+    pub(super) quiet: Option<Quiet>,
+    pub(super) due: VecDeque<Step>,
+    pub(super) cast: Cast,
+    /// The next written step, if it already waits for its moment.
+    pub(super) waiting: Option<Waiting>,
+    /// The node on which the last moment has come.
+    pub(super) there: Option<usize>,
     pub(super) leader: Option<usize>,
     /// The leader, if the system itself has named it during this step, and not merely as one of several who led before.
     pub(super) reported: Option<usize>,
@@ -70,32 +96,49 @@ pub struct Director<'a> {
     pub(super) claims: Vec<usize>,
     /// The nodes that the system named when it last named any.
     pub(super) known: Vec<usize>,
-    /// The faults on nodes, by the word of the verb that ends each, and its node.
-    lasting: BTreeMap<(&'static str, usize), FaultId>,
+    pub(super) lasting: Vec<Lasting>,
     /// The nodes whose clients are delayed, each with the record of that fault.
     pub(super) detained: BTreeMap<usize, FaultEvent>,
     /// The work of operators, which goes on beside the next steps.
-    works: Vec<JoinHandle<Result<(), String>>>,
-    started: Option<Instant>,
+    pub(super) works: Vec<JoinHandle<Result<(), String>>>,
+    /// The work of a quiet story that still lacks its last part.
+    pub(super) unfinished: Option<(Step, FaultId)>,
+    pub(super) started: Option<Instant>,
     failovers: Vec<Duration>,
+    pub(super) seed: u64,
     rng: Pcg64,
 }
 
 impl<'a> Director<'a> {
-    /// Begins a story. Fails with a message for the user if it cannot be told on these nodes.
+    /// Begins a story in episodes. Fails with a message for the user if it cannot be told on these nodes.
     pub fn new(
         (injector, switch): (&'a Arc<Injector>, Option<Switch>),
         (story, faults, seed): (&Story, &'a Faults, u64),
         is_over: &'a (dyn Fn() -> bool + Sync),
         written: &'a dyn Fn() -> u64,
     ) -> Result<Self, String> {
+        let means = (&**injector, Some(injector), switch);
+        Self::open(means, (story, faults, seed), false, (is_over, written))
+    }
+}
+
+impl<'a, W: ?Sized> Director<'a, W> {
+    /// Begins a story, quiet or in episodes. Without an injector for threads, it can neither wait for moments nor work beside its steps.
+    #[doc(hidden)]
+    pub fn open(
+        (injector, shared, switch): (&'a Injector, Option<&'a Arc<Injector>>, Option<Switch>),
+        (story, faults, seed): (&Story, &'a Faults, u64),
+        is_quiet: bool,
+        (is_over, written): (&'a (dyn Fn() -> bool + Sync), &'a W),
+    ) -> Result<Self, String> {
         let (network, groups) = (
             Network::new(injector, switch),
             Groups::new(injector, story)?,
         );
-        let (tactician, due) = match story {
-            Story::Written(steps) => (None, steps.clone().into()),
-            Story::Drawn(walk) => {
+        let quiet = is_quiet.then(|| Quiet::new(injector, story, faults, seed));
+        let due = VecDeque::from(story.steps().unwrap_or_default().to_vec());
+        let tactician = match story {
+            Story::Drawn(walk) if !is_quiet => {
                 let has_switch = network.switch.is_some();
                 let means = Means {
                     kinds: faults.kinds(),
@@ -108,14 +151,12 @@ impl<'a> Director<'a> {
                             .any(|it| matches!(it, Tactic::All | Tactic::Retry))
                         && super::detention::can_detain(injector.subject().0),
                 };
-                (
-                    Some(
-                        Tactician::new(walk, network.names.clone(), means, seed)?
-                            .among(groups.arenas()),
-                    ),
-                    VecDeque::new(),
+                Some(
+                    Tactician::new(walk, network.names.clone(), means, seed)?
+                        .among(groups.arenas()),
                 )
             }
+            _ => None,
         };
         // An election shows only against the leader before it.
         let mut looks = due.iter().map(|it| &it.verb);
@@ -125,18 +166,23 @@ impl<'a> Director<'a> {
         let known = (0..network.names.len()).filter(|at| leading.contains(&network.names[*at]));
         let known = known.collect();
         let (leader, reported, lasting, works, started, failovers) = Default::default();
-        let (parts, rng) = (network.names.clone(), Pcg64::seed_from_u64(seed));
+        let (mut cast, rng) = (Cast::new(network.names.clone()), Pcg64::seed_from_u64(seed));
+        cast.layout = groups.scopes.layout.quorums();
         Ok(Self {
             injector,
+            shared,
             faults,
             is_over,
             written,
-            focus: (0..parts.len()).collect(),
+            focus: (0..network.names.len()).collect(),
             groups,
             network,
             tactician,
+            quiet: quiet.transpose()?,
             due,
-            parts,
+            cast,
+            waiting: None,
+            there: None,
             leader,
             reported,
             claims: Vec::new(),
@@ -144,14 +190,27 @@ impl<'a> Director<'a> {
             lasting,
             detained: BTreeMap::new(),
             works,
+            unfinished: None,
             started,
             failovers,
+            seed,
             rng,
         })
     }
 
     /// Returns the next step. A further episode is drawn only if there is `time` for it.
     pub fn step(&mut self, time: bool) -> Option<Step> {
+        self.next_step(time, &|_| {})
+    }
+
+    /// The same. `skipped` gets the written steps of a quiet story that make no sense at their place.
+    #[doc(hidden)]
+    pub fn next_step(&mut self, time: bool, skipped: &dyn Fn(&Step)) -> Option<Step> {
+        if let Some(mut quiet) = self.quiet.take() {
+            let step = self.expand(&mut quiet, time, skipped);
+            self.quiet = Some(quiet);
+            return step;
+        }
         if let Some(tactician) = self
             .tactician
             .as_mut()
@@ -180,12 +239,9 @@ impl<'a> Director<'a> {
         self.find_leader(&self.running());
         let leader = self.reported.take().filter(|it| Some(*it) != before)?;
         Some(Told {
-            at,
-            step: Step::of(Verb::Settle),
-            fault: None,
-            calls: Vec::new(),
             leader: Some(self.network.names[leader].clone()),
             group: self.groups.name(leader),
+            ..Told::of(at, Step::of(Verb::Settle))
         })
     }
 
@@ -232,25 +288,32 @@ impl<'a> Director<'a> {
         let runs = |at: &usize| {
             [Verb::Start, Verb::Resume, Verb::Grow]
                 .iter()
-                .all(|it| !self.lasting.contains_key(&(it.word(), *at)))
+                .all(|it| !self.is_under(it, *at))
         };
-        (0..self.parts.len()).filter(runs).collect()
+        (0..self.size()).filter(runs).collect()
     }
 
     /// Returns the positions of the nodes that have left their group.
     #[doc(hidden)]
     pub fn removed(&self) -> Vec<usize> {
-        self.lasting
-            .keys()
-            .filter(|it| it.0 == Verb::Grow.word())
-            .map(|it| it.1)
+        (0..self.size())
+            .filter(|at| self.is_under(&Verb::Grow, *at))
             .collect()
+    }
+
+    pub(super) fn size(&self) -> usize {
+        self.network.names.len()
+    }
+
+    pub(super) fn name(&self, at: usize) -> String {
+        self.network.names[at].clone()
     }
 
     /// Returns the most nodes that run and hear each other, of these and of the other groups.
     pub fn connected(&self, nodes: &[usize]) -> Vec<usize> {
         let nodes = self.groups.with_outsiders(nodes);
-        let (mut groups, running) = (self.network.groups(), self.running());
+        let (mut groups, mut running) = (self.network.groups(), self.running());
+        running.retain(|at| !self.lasting.iter().any(|it| it.node == *at && it.is_away));
         groups
             .iter_mut()
             .for_each(|it| it.retain(|at| nodes.contains(at) && running.contains(at)));
@@ -282,11 +345,14 @@ impl<'a> Director<'a> {
     }
 
     /// Returns the positions of the nodes that play these parts. Without names, they are all.
-    fn playing(&self, names: Option<&str>) -> Vec<usize> {
+    pub(super) fn playing(&self, names: Option<&str>) -> Vec<usize> {
         let is_meant = |at: &usize| {
-            names.is_none_or(|it| it.split('+').any(|it| it == ALL || it == self.parts[*at]))
+            names.is_none_or(|it| {
+                it.split('+')
+                    .any(|it| it == ALL || it == self.cast.members[*at].part)
+            })
         };
-        (0..self.parts.len()).filter(is_meant).collect()
+        (0..self.size()).filter(is_meant).collect()
     }
 
     /// Returns the positions of the nodes that a step means by these names, which may be those of roles and groups.
@@ -307,8 +373,10 @@ impl<'a> Director<'a> {
 
     /// Lets a node play the part with this name from now on.
     fn cast(&mut self, at: usize, name: Option<&str>) -> Vec<usize> {
-        if let Some(other) = self.parts.iter().position(|it| Some(it.as_str()) == name) {
-            self.parts.swap(at, other);
+        let members = &mut self.cast.members;
+        if let Some(other) = members.iter().position(|it| Some(it.part.as_str()) == name) {
+            let part = members[other].part.clone();
+            members[other].part = std::mem::replace(&mut members[at].part, part);
         }
         vec![at]
     }
@@ -325,12 +393,15 @@ impl<'a> Director<'a> {
             let leader = self.elect(others)?;
             return Ok(self.cast(leader, name));
         }
+        if let Some(there) = self.there.filter(|_| role == Some(Role::There)) {
+            return Ok(self.cast(there, name));
+        }
         let begins = matches!(step.verb, Verb::Episode(_));
         if !begins && role.is_none() {
             return Ok(named);
         }
         if begins {
-            self.parts.clone_from(&self.network.names);
+            (self.cast.members.iter_mut()).for_each(|it| it.part.clone_from(&it.name));
             self.started = None;
         }
         if begins || name.is_some() {
@@ -363,83 +434,199 @@ impl<'a> Director<'a> {
         Ok(self.cast(follower.unwrap_or(leader), name))
     }
 
-    /// Carries out a step, except for its calls. Returns it with the positions of its nodes, or an error if the state of a node is in doubt.
-    pub fn act(&mut self, mut step: Step) -> Result<(Told, Vec<usize>), String> {
-        let at = self.injector.now();
+    /// Finds the nodes of a step. Returns `None` if it means none.
+    pub(super) fn aim(&mut self, mut step: Step) -> Result<Option<Aimed>, String> {
+        let is_bound = self.quiet.iter().any(|it| it.has_bound(&step));
+        // The injector knows more words for targets, such as `ring`.
+        let is_left_open = matches!(step.verb, Verb::Inject(_))
+            && step.role.is_none()
+            && !step.node.iter().any(|it| self.groups.scopes.is_plain(it));
+        if is_bound || is_left_open {
+            let is_meant = |at: &usize| {
+                is_left_open || step.node.iter().all(|it| *it == self.network.names[*at])
+            };
+            let (nodes, others) = (0..self.size()).partition(is_meant);
+            return Ok(Some(Aimed {
+                step,
+                written: None,
+                nodes,
+                others,
+            }));
+        }
         let ends = [&step.node, &step.others].map(|it| self.meant(&step.verb, it.as_deref()));
         let (named, mut others) = match ends {
             [Ok(named), Ok(others)] => (named, others),
             [Err(why), _] | [_, Err(why)] => {
                 self.progress().miss(why);
-                return Ok((
-                    Told {
-                        at,
-                        step,
-                        fault: None,
-                        calls: Vec::new(),
-                        leader: None,
-                        group: None,
-                    },
-                    Vec::new(),
-                ));
+                return Ok(None);
             }
         };
         let nodes = self.nodes(&step, named, &others)?;
         let written = self.groups.is_fleeting(&step).then(|| step.clone());
-        let spell = |nodes: &[usize]| match nodes.len() == self.parts.len() && nodes.len() > 1 {
-            true => ALL.to_owned(),
-            false => self.network.named(nodes).join("+"),
-        };
         let is_named = step.node.is_some()
             || step.role.is_some()
             || matches!(step.verb, Verb::Episode(_) | Verb::Elect);
+        if is_named {
+            (nodes.iter()).for_each(|at| self.cast.members[*at].has_played = true);
+        }
         (step.node, step.others) = (
-            is_named.then(|| spell(&nodes)),
-            step.others.map(|_| spell(&others)),
+            is_named.then(|| self.spell(&nodes)),
+            step.others.map(|_| self.spell(&others)),
         );
-        if step.others.is_none() && nodes.len() < self.parts.len() {
+        if step.others.is_none() && nodes.len() < self.size() {
             others.retain(|at| !nodes.contains(at));
         }
-        let mut links = between(&nodes, &others);
+        Ok(Some(Aimed {
+            step,
+            written,
+            nodes,
+            others,
+        }))
+    }
+
+    fn spell(&self, nodes: &[usize]) -> String {
+        match nodes.len() == self.size() && nodes.len() > 1 {
+            true => ALL.to_owned(),
+            false => self.network.named(nodes).join("+"),
+        }
+    }
+
+    /// Ends a story. The faults that a quiet one has left on the nodes stay, and the end of the run heals them.
+    #[doc(hidden)]
+    pub fn close(&mut self) -> Result<(), String> {
+        if !self.is_quiet() {
+            return self.heal_all();
+        }
+        self.call_off();
+        self.open_links()
+    }
+}
+
+impl<W: ?Sized + Fn() -> u64> Director<'_, W> {
+    /// Carries out a step, except for its calls. Returns it with the positions of its nodes, or an error if the state of a node is in doubt.
+    pub fn act(&mut self, step: Step) -> Result<(Told, Vec<usize>), String> {
+        self.take(step).map(|it| (it.told, it.nodes))
+    }
+
+    /// The same, with all that has become of the step.
+    #[doc(hidden)]
+    pub fn take(&mut self, step: Step) -> Result<Acted, String> {
+        let is_implied = (self.quiet.as_mut()).is_some_and(|it| std::mem::take(&mut it.is_implied));
+        // What fails in a step that follows by itself is the work of the one before.
+        let owner = self.unfinished.as_ref().filter(|_| is_implied);
+        let (owner, has_moment) = (owner.map(|it| it.0.clone()), step.moment.is_some());
+        let mut acted = self.perform(step, owner.as_ref())?;
+        let (step, is_taken) = (&acted.told.step, !acted.nodes.is_empty());
+        acted.is_recorded &= !is_implied;
+        if acted.is_recorded && is_taken && self.is_quiet() {
+            self.cast.follow(step);
+        }
+        if (acted.is_recorded || has_moment) && step.verb != Verb::Look {
+            self.imply().map_err(|why| failed(step, &why))?;
+        }
+        if self.is_quiet() || step.verb == Verb::Look {
+            self.update_cast();
+        }
+        Ok(acted)
+    }
+
+    /// Waits for the moment of a step, finds its nodes, sets the trap of the next one, and carries it out.
+    fn perform(&mut self, step: Step, owner: Option<&Step>) -> Result<Acted, String> {
+        let mut at = self.injector.now();
+        let vain = |step, is_recorded| Acted {
+            told: Told::of(at, step),
+            nodes: Vec::new(),
+            is_recorded,
+        };
+        let (mut waiting, mut sprung) = (None, None);
+        if step.moment.is_some() {
+            let Some(ended) = self.await_moment(&step)? else {
+                return Ok(vain(step, false));
+            };
+            (waiting, sprung) = (Some(ended.0), ended.1);
+        }
+        let aimed = match waiting.as_mut().and_then(|it| it.aimed.take()) {
+            None => self.aim(step.clone())?,
+            aimed => aimed,
+        };
+        let Some(mut aimed) = aimed else {
+            if let Some(waiting) = waiting {
+                self.injector.disarm(waiting.trap);
+            }
+            return Ok(vain(step, true));
+        };
+        let blows = waiting.as_mut().and_then(|it| it.blows.take());
+        // A fault during a `look` would pass for a broken node.
+        let looks_ahead = owner.is_none() && aimed.step.verb != Verb::Look;
+        let fault = match blows.zip(sprung.as_ref()) {
+            Some(((blows, end), sprung)) => self
+                .enter(&aimed.step, (&blows, &sprung.applied), &end)
+                .and_then(|fault| self.look_ahead().map(|()| fault)),
+            None if looks_ahead => self.look_ahead().and_then(|()| self.carry_out(&aimed)),
+            None => self.carry_out(&aimed),
+        };
+        if let Some(waiting) = waiting {
+            self.injector.disarm(waiting.trap);
+            aimed.step.moment = Some(Box::new(waiting.cue));
+            at = sprung.map_or_else(|| self.injector.now(), |it| it.at);
+        }
+        let fault = fault.map_err(|why| failed(owner.unwrap_or(&aimed.step), &why))?;
+        let Aimed {
+            mut step,
+            written,
+            mut nodes,
+            ..
+        } = aimed;
+        let end = self.ending(&step);
+        // Later steps are recorded with the names of the servers that are down, so a repetition must hit the same.
+        if let Some(fault) =
+            fault.filter(|_| matches!(step.verb, Verb::Inject(_)) && step.role.is_none())
+            && matches!(end, Some(Verb::Start | Verb::Resume | Verb::Grow))
+            && !self.groups.is_fleeting(&step)
+            && !self.injector.struck_by(fault).is_empty()
+        {
+            step.node = Some(self.spell(&self.hit_by(fault)));
+        }
+        let is_vain = self.is_quiet() && fault.is_none() && (end.is_some() || is_work(&step.verb));
+        nodes.retain(|_| !is_vain);
+        let leader = self.reported.take();
+        let told = Told {
+            fault,
+            leader: leader.map(|at| self.name(at)),
+            group: leader.and_then(|at| self.groups.name(at)),
+            ..Told::of(at, written.unwrap_or(step))
+        };
+        Ok(Acted {
+            told,
+            nodes,
+            is_recorded: !is_vain,
+        })
+    }
+
+    fn carry_out(&mut self, aimed: &Aimed) -> Result<Option<FaultId>, String> {
+        let (step, nodes) = (&aimed.step, &aimed.nodes[..]);
+        let mut links = between(nodes, &aimed.others);
         if !step.is_one_way {
-            links.extend(between(&others, &nodes));
+            links.extend(between(&aimed.others, nodes));
             links.sort_unstable();
             links.dedup();
         }
-        let fault = self
-            .carry_out(&step, &nodes, &links)
-            .map_err(|why| format!("`{step}` failed: {why}"))?;
-        let (step, group) = (
-            written.unwrap_or(step),
-            self.reported.and_then(|at| self.groups.name(at)),
-        );
-        let leader = self
-            .reported
-            .take()
-            .map(|at| self.network.names[at].clone());
-        Ok((
-            Told {
-                at,
-                step,
-                fault,
-                calls: Vec::new(),
-                leader,
-                group,
-            },
-            nodes,
-        ))
-    }
-
-    fn carry_out(
-        &mut self,
-        step: &Step,
-        nodes: &[usize],
-        links: &[Link],
-    ) -> Result<Option<FaultId>, String> {
+        let links = &links[..];
         // Only the first cut tells how long a failover takes.
         let leader = self.leader.filter(|_| self.links().is_none());
         if !matches!(step.verb, Verb::Hold | Verb::Cut | Verb::Heal) && !step.needs_switch() {
             self.network.filter()?;
+        }
+        if let Some(end) = self.ending(step) {
+            return match step.verb {
+                Verb::Shrink => nodes
+                    .iter()
+                    .try_fold(None, |_, at| self.begin(step, &[*at], &end)),
+                _ => self.begin(step, nodes, &end),
+            };
+        }
+        if step.verb == Verb::Heal && step.others.is_none() {
+            self.end(&Verb::Heal, nodes)?;
         }
         match &step.verb {
             Verb::Hold | Verb::Cut if links.is_empty() => self.progress().miss("it names no link"),
@@ -451,20 +638,14 @@ impl<'a> Director<'a> {
             Verb::Heal => self.network.set(links, Rule::Open, None),
             Verb::Wait(time) => self.sleep(time.of(self.failover())),
             Verb::Settle => self.settle()?,
-            Verb::Shrink => {
-                return nodes
-                    .iter()
-                    .try_fold(None, |_, at| self.begin(step, &[*at], &Verb::Grow));
-            }
+            Verb::Look => self.finish()?,
+            Verb::End(kind) => self.end_kind(*kind)?,
             Verb::Grow if self.removed().iter().all(|at| !nodes.contains(at)) => {
                 self.progress().miss("no such node had been removed")
             }
             Verb::Grow => self.grow(nodes)?,
             Verb::Start | Verb::Resume | Verb::Restore => self.end(&step.verb, nodes)?,
-            Verb::Stop | Verb::Kill | Verb::Power => return self.begin(step, nodes, &Verb::Start),
-            Verb::Pause => return self.begin(step, nodes, &Verb::Resume),
-            Verb::Clock(_) | Verb::Stall => return self.begin(step, nodes, &Verb::Restore),
-            Verb::Chore(_) | Verb::Replace | Verb::Lead => return Ok(self.work(step)),
+            verb if is_work(verb) => return Ok(self.work(step)),
             _ => {}
         }
         Ok(None)
@@ -476,7 +657,7 @@ impl<'a> Director<'a> {
             return;
         };
         let ends = Vec::from_iter(
-            (0..self.parts.len()).filter(|at| links.iter().any(|it| it.0 == *at || it.1 == *at)),
+            (0..self.size()).filter(|at| links.iter().any(|it| it.0 == *at || it.1 == *at)),
         );
         if matches!(step.verb, Verb::Release(_) | Verb::Drip) && !self.network.holds_any(links) {
             self.progress().miss("none of these links was held");
@@ -537,102 +718,16 @@ impl<'a> Director<'a> {
             _ => self.progress().miss(UNUSED),
         }
     }
+}
 
-    /// Injects the fault of a step on each of these nodes. It lasts until the verb `end`.
-    fn begin(
-        &mut self,
-        step: &Step,
-        nodes: &[usize],
-        end: &Verb,
-    ) -> Result<Option<FaultId>, String> {
-        let (injector, seed, running) = (self.injector, self.draw(), self.running());
-        let free = nodes.iter().filter(|at| {
-            !self.lasting.contains_key(&(end.word(), **at))
-                && (*end == Verb::Restore || running.contains(at))
-        });
-        let each = Vec::from_iter(free.filter_map(|at| {
-            let alone = Step {
-                node: Some(self.network.names[*at].clone()),
-                ..step.clone()
-            };
-            Some((*at, self.network.number(), alone.fault(self.faults)?))
-        }));
-        let progress = self.progress();
-        each.iter()
-            .for_each(|it| progress.order(progress.current(), it.1));
-        // A paused server that is passed over outlives its kill.
-        let is_passed_over = |at: &usize| {
-            each.iter().all(|it| it.0 != *at) && !self.lasting.contains_key(&(end.word(), *at))
-        };
-        if each.is_empty() || *end == Verb::Start && nodes.iter().any(is_passed_over) {
-            progress.miss("a node was still under an earlier fault");
-        }
-        let outcomes = at_once(&each, |(_, fault, spec)| {
-            injector.carry_out(&Order::Inject {
-                fault: *fault,
-                spec: spec.clone(),
-                seed,
-            })
-        });
-        for ((at, fault, _), outcome) in each.iter().zip(outcomes) {
-            match outcome {
-                Outcome::Ok(_) => _ = self.lasting.insert((end.word(), *at), *fault),
-                Outcome::Fail(_) | Outcome::Info(_) => heal(injector, *fault)?,
-            }
-        }
-        Ok(each.first().map(|it| it.1))
-    }
+/// Returns whether a verb is the work of an operator, given that it begins no fault that lasts.
+fn is_work(verb: &Verb) -> bool {
+    matches!(
+        verb,
+        Verb::Chore(_) | Verb::Replace | Verb::Lead | Verb::Inject(_)
+    )
+}
 
-    fn end(&mut self, verb: &Verb, nodes: &[usize]) -> Result<(), String> {
-        let faults = Vec::from_iter(
-            nodes
-                .iter()
-                .filter_map(|at| self.lasting.remove(&(verb.word(), *at))),
-        );
-        if *verb == Verb::Start && !faults.is_empty() {
-            self.started = Some(Instant::now());
-        }
-        let injector = self.injector;
-        let mut results = at_once(&faults, |fault| heal(injector, *fault));
-        if *verb == Verb::Restore {
-            results.extend(nodes.iter().map(|at| self.admit(*at)));
-        }
-        results.into_iter().collect()
-    }
-
-    /// Begins the work of an operator.
-    fn work(&mut self, step: &Step) -> Option<FaultId> {
-        let (spec, injector) = (step.fault(self.faults)?, Arc::clone(self.injector));
-        let (fault, seed) = (self.network.number(), self.draw());
-        self.progress().order(self.progress().current(), fault);
-        self.works.push(std::thread::spawn(move || {
-            injector.carry_out(&Order::Inject { fault, spec, seed });
-            heal(&injector, fault)
-        }));
-        Some(fault)
-    }
-
-    /// Adds those of the nodes that were removed, one after the other.
-    fn grow(&mut self, nodes: &[usize]) -> Result<(), String> {
-        nodes
-            .iter()
-            .try_for_each(|at| self.end(&Verb::Grow, &[*at]))
-    }
-
-    /// Ends all faults, waits for the operators, and adds the nodes that were removed.
-    pub fn heal_all(&mut self) -> Result<(), String> {
-        self.settle().and(self.grow(&self.removed()))
-    }
-
-    fn settle(&mut self) -> Result<(), String> {
-        self.network.heal();
-        let mut results = vec![self.network.filter()];
-        results.extend(
-            [Verb::Resume, Verb::Restore, Verb::Start]
-                .map(|verb| self.end(&verb, &self.playing(None))),
-        );
-        let works = self.works.drain(..).map(JoinHandle::join);
-        results.extend(works.map(|it| it.unwrap_or_else(|panic| std::panic::resume_unwind(panic))));
-        results.into_iter().collect()
-    }
+fn failed(step: &Step, why: &str) -> String {
+    format!("`{step}` failed: {why}")
 }

@@ -23,18 +23,20 @@ impl Story {
     /// Returns the position of a written step that names what this cluster does not have, and says what.
     #[doc(hidden)]
     pub fn mistake(&self, cluster: &Cluster, system: &dyn System) -> Option<(usize, String)> {
-        let (Self::Written(steps), scopes) = (self, Scopes::of(cluster, system)) else {
-            return None;
-        };
+        let (steps, scopes) = (self.steps()?, Scopes::of(cluster, system));
         steps.iter().enumerate().find_map(|(at, step)| {
-            let why =
-                step.node
-                    .iter()
-                    .chain(&step.others)
-                    .find_map(|it| match it.contains(BETWEEN) {
-                        true => Some(format!("write `and` or `to` in place of {BETWEEN}")),
-                        false => scopes.check(it, &[]).err(),
-                    })?;
+            // The fault itself checks its target, for which it may have words of its own.
+            let is_own = matches!(step.verb, Verb::Inject(_)) && step.role.is_none();
+            let why = step
+                .node
+                .iter()
+                .filter(|_| !is_own)
+                .chain(&step.others)
+                .chain(step.moment.iter().flat_map(|it| &it.node))
+                .find_map(|it| match it.contains(BETWEEN) {
+                    true => Some(format!("write `and` or `to` in place of {BETWEEN}")),
+                    false => scopes.check(it, &[]).err(),
+                })?;
             Some((
                 at,
                 format!("the step `{step}` names no node of this cluster: {why}"),

@@ -1,23 +1,29 @@
 //! The schedule `story`: one step after the other, without steady load. Many bugs need no timing, only an order of events with few writes
 //! between them.
 //!
-//! `step` has the language, `cast` knows the state of each node, `walk` draws steps, and `teller` carries them out.
+//! `step` and `when` have the language. `director` carries out every story, with `strikes` for the faults on nodes, `network`, `detention` and
+//! `election` for the links, and `ambush` for moments.
 //!
-//! A story in *episodes* does not wait between its steps. `tactics` draws them, and `director` carries them out with `network`, `detention` and `election`.
+//! A story in *episodes* does not wait between its steps, and `tactics` draws them. A *quiet* one does: `walk` draws its steps, and `quiet`
+//! expands them with the help of `cast`, which knows the state of each node.
 
+mod ambush;
 mod cast;
 mod detention;
 mod director;
 mod election;
 mod groups;
 mod network;
+mod quiet;
 mod step;
+mod strikes;
 mod tactics;
 mod tally;
 mod teller;
 #[cfg(test)]
 mod tests;
 mod walk;
+mod when;
 
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -29,6 +35,8 @@ use serde::{
     },
 };
 
+#[doc(hidden)]
+pub use self::director::Acted;
 pub use self::{
     director::Director,
     step::{Role, Step, Verb, While},
@@ -36,7 +44,7 @@ pub use self::{
     tally::Tally,
     teller::{Teller, Told},
 };
-use crate::{FaultSpec, Faults, Injector, Kind, TrackSpec};
+use crate::{Cue, FaultSpec, Faults, Injector, Kind, TrackSpec};
 
 /// The kinds of fault that the steps of a story use.
 pub const KINDS: [Kind; 6] = [
@@ -66,10 +74,14 @@ pub const EPISODE_KINDS: [Kind; 10] = [
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub enum Story {
-    /// These steps, in their order.
+    /// These steps, in their order. They decide whether the story is quiet.
     Written(Vec<Step>),
     /// Steps that are drawn one by one.
     Drawn(Walk),
+    /// These steps, each followed by `look`.
+    Quiet(Vec<Step>),
+    /// These steps, and nothing between them.
+    Episodes(Vec<Step>),
 }
 
 /// The options of a story that is drawn.
@@ -92,6 +104,9 @@ pub struct Walk {
     pub strands: bool,
     /// Whether at most one node loses power in an episode.
     pub one_power_loss: bool,
+    /// The keys of a written story, which share the map. [`Story`] takes them out.
+    quiet: Option<Vec<Step>>,
+    episodes: Option<Vec<Step>>,
 }
 
 impl Default for Walk {
@@ -104,39 +119,107 @@ impl Default for Walk {
             partial: false,
             strands: false,
             one_power_loss: false,
+            quiet: None,
+            episodes: None,
         }
     }
 }
 
 impl Story {
-    /// Returns whether the story is in episodes, so that a [`Director`] must tell it.
+    /// Returns whether the story is in episodes, so that nothing settles between its steps.
     pub fn has_episodes(&self) -> bool {
         match self {
             Self::Written(steps) => steps.iter().any(|step| !step.is_quiet()),
             Self::Drawn(walk) => !walk.tactics.is_empty(),
+            Self::Quiet(_) => false,
+            Self::Episodes(_) => true,
         }
+    }
+
+    /// Returns the steps, if they are written.
+    #[doc(hidden)]
+    pub fn steps(&self) -> Option<&[Step]> {
+        match self {
+            Self::Written(steps) | Self::Quiet(steps) | Self::Episodes(steps) => Some(steps),
+            Self::Drawn(_) => None,
+        }
+    }
+
+    /// Returns the key under which the steps are written, if there is one.
+    #[doc(hidden)]
+    pub fn key(&self) -> Option<&'static str> {
+        match self {
+            Self::Quiet(_) => Some("quiet"),
+            Self::Episodes(_) => Some("episodes"),
+            Self::Written(_) | Self::Drawn(_) => None,
+        }
+    }
+
+    /// Returns a story with other steps, which is told in the same way.
+    #[doc(hidden)]
+    pub fn with_steps(&self, steps: &[Step]) -> Self {
+        match (Self::Written(steps.to_vec()), self.has_episodes()) {
+            (usual, has) if usual.has_episodes() == has => usual,
+            (_, true) => Self::Episodes(steps.to_vec()),
+            (_, false) => Self::Quiet(steps.to_vec()),
+        }
+    }
+
+    /// Says how the story is told, and why if it does not say so itself.
+    #[doc(hidden)]
+    pub fn manner(&self) -> String {
+        let how = match self.has_episodes() {
+            true => "in episodes: nothing settles or reads between its steps",
+            false => "quiet: after each step, the nodes settle and are read",
+        };
+        let why = match self {
+            Self::Written(steps) => steps.iter().zip(1..).find(|it| !it.0.is_quiet()),
+            _ => None,
+        };
+        let why = why.map(|(step, number)| {
+            let other = match self.steps().into_iter().flatten().any(Step::needs_episodes) {
+                true => "",
+                false => "; `story: { quiet: [...] }` keeps it quiet",
+            };
+            format!(". Step {number} `{step}` makes it so{other}")
+        });
+        format!("the story is {how}{}", why.unwrap_or_default())
+    }
+
+    /// Returns whether the story closes links in ways for which a [`Switch`](crate::Switch) is better than packet filters.
+    #[doc(hidden)]
+    pub fn wants_switch(&self) -> bool {
+        let is_of_links = |step: &Step| {
+            step.needs_switch() || step.verb.kind() == Some(Kind::Partition) && !step.is_quiet()
+        };
+        self.has_episodes() || self.steps().into_iter().flatten().any(is_of_links)
+    }
+
+    /// Returns the moments for which steps wait.
+    pub(crate) fn cues(&self) -> Vec<&Cue> {
+        let steps = self.steps().into_iter().flatten();
+        steps.filter_map(|it| it.moment.as_deref()).collect()
     }
 
     /// Replaces `faults` with those that a written story injects, because the preflight checks must cover these and no others.
     pub fn settle(&self, faults: &mut Faults) {
-        let Self::Written(steps) = self else {
+        let Some(steps) = self.steps() else {
             return;
         };
         let mut tracks: Vec<TrackSpec> = Vec::new();
-        // Each of them costs a look at the nodes, and the nodes of episodes change their names anyway.
+        // Steps take their options from the first fault of their kind, and `inject` must get them as the user wrote them.
+        let as_written = steps.iter().filter_map(|step| match step.verb {
+            Verb::Inject(kind) => Some(defined(kind, faults)),
+            _ => None,
+        });
+        // Each aim costs a look at the nodes, and the nodes of episodes change their names anyway.
         let has_episodes = self.has_episodes();
-        let loose = |fault: FaultSpec| {
-            if has_episodes {
-                fault.aimed([""; 0])
-            } else {
-                fault
-            }
+        let of_step = |step: &Step| match step.fault(faults)? {
+            fault if matches!(step.verb, Verb::Inject(_)) => Some(fault),
+            fault if step.is_plain() && !has_episodes => Some(fault),
+            fault => Some(fault.aimed([""; 0])),
         };
-        for fault in steps
-            .iter()
-            .filter_map(|step| step.fault(faults))
-            .map(loose)
-        {
+        for fault in as_written.chain(steps.iter().filter_map(of_step)) {
             if tracks.iter().all(|track| track.fault != fault) {
                 let usual = TrackSpec::of(fault.kind());
                 tracks.push(TrackSpec { fault, ..usual });
@@ -177,7 +260,7 @@ impl<'de> Deserialize<'de> for Story {
         impl<'de> de::Visitor<'de> for Visitor {
             type Value = Story;
             fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                f.write_str("a list of steps, or a map with steps, tactics, majority or memory")
+                f.write_str("a list of steps, or a map with quiet, episodes, steps, tactics, majority or memory")
             }
             fn visit_unit<E: de::Error>(self) -> Result<Story, E> {
                 Ok(Story::Drawn(Walk::default()))
@@ -186,7 +269,26 @@ impl<'de> Deserialize<'de> for Story {
                 Vec::deserialize(SeqAccessDeserializer::new(list)).map(Story::Written)
             }
             fn visit_map<A: de::MapAccess<'de>>(self, map: A) -> Result<Story, A::Error> {
-                Walk::deserialize(MapAccessDeserializer::new(map)).map(Story::Drawn)
+                let mut walk = Walk::deserialize(MapAccessDeserializer::new(map))?;
+                match (
+                    walk.quiet.take(),
+                    walk.episodes.take(),
+                    walk == Walk::default(),
+                ) {
+                    (None, None, _) => Ok(Story::Drawn(walk)),
+                    (None, Some(steps), true) => Ok(Story::Episodes(steps)),
+                    (Some(steps), None, true) => {
+                        match steps.iter().find(|it| it.needs_episodes()) {
+                            None => Ok(Story::Quiet(steps)),
+                            Some(step) => Err(de::Error::custom(format!(
+                                "the step `{step}` needs calls that stay open, so its story cannot be quiet"
+                            ))),
+                        }
+                    }
+                    _ => Err(de::Error::custom(
+                        "`quiet` and `episodes` list the steps of a story, and take no other key beside them",
+                    )),
+                }
             }
         }
         from.deserialize_any(Visitor)

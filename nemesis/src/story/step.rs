@@ -1,17 +1,26 @@
-//! The steps of a story, as users write them: `calls 3`, `stop leader n2`, `chore compact n1`, `hold n1 to n2+n3`.
+//! The steps of a story, as users write them: `calls 3`, `stop leader n2`, `chore compact n1`, `hold n1 to n2+n3`,
+//! `inject cpu n1`, `kill there on sync wal`.
 
 use std::{fmt, str::FromStr, time::Duration};
 
 use serde::{Deserialize, Deserializer, Serialize, de};
 
-use super::defined;
-use crate::{FaultSpec, Faults, Kind, Time, TimeRange, Trouble, Wrong, scope::ALL};
+use super::{defined, when};
+use crate::{
+    Cue, FaultSpec, Faults, Kind, Time, TimeRange, Trouble, Wrong, moment::THERE, scope::ALL,
+};
 
 /// The largest number of calls in a step.
 const MOST: u32 = 100_000;
 
 /// The word that limits a step to one connection of each link.
 const BUSIEST: &str = "busiest";
+
+/// The word before the moment of a step.
+const ON: &str = "on";
+
+/// The verb of a step that only waits for its moment.
+const AWAIT: Verb = Verb::Wait(While::Fixed(Time(Duration::ZERO)));
 
 const CLOCKS: [(Wrong, &str); 4] = [
     (Wrong::Back, "back"),
@@ -146,6 +155,12 @@ pub enum Verb {
     Shrink,
     /// Adds a node that was removed, without data.
     Grow,
+    /// Injects a fault of any kind.
+    Inject(Kind),
+    /// Ends the faults of a kind, or all.
+    End(Option<Kind>),
+    /// Waits for the operators and until the nodes have settled, and reads those that serve.
+    Look,
 }
 
 /// The part that a node plays when a step begins.
@@ -156,6 +171,8 @@ pub enum Role {
     Leader,
     /// Another node leads.
     Follower,
+    /// The moment of the step has come on it.
+    There,
 }
 
 /// A step.
@@ -175,10 +192,13 @@ pub struct Step {
     pub is_one_way: bool,
     /// Whether only the busiest connection of each link is meant.
     pub is_busiest: bool,
+    /// The moment for which it waits.
+    #[doc(hidden)]
+    pub moment: Option<Box<Cue>>,
 }
 
 /// The verbs that no further word belongs to.
-const PLAIN: [Verb; 28] = [
+const PLAIN: [Verb; 29] = [
     Verb::Write,
     Verb::Stop,
     Verb::Kill,
@@ -207,6 +227,7 @@ const PLAIN: [Verb; 28] = [
     Verb::Detain,
     Verb::Shrink,
     Verb::Grow,
+    Verb::Look,
 ];
 
 impl Verb {
@@ -249,6 +270,9 @@ impl Verb {
             Self::Detain => "detain",
             Self::Shrink => "shrink",
             Self::Grow => "grow",
+            Self::Inject(_) => "inject",
+            Self::End(_) => "end",
+            Self::Look => "look",
         }
     }
 
@@ -272,6 +296,7 @@ impl Verb {
             Self::Chore(_) => Some(Kind::Maintenance),
             Self::Replace | Self::Shrink => Some(Kind::Membership),
             Self::Lead => Some(Kind::MoveLeader),
+            Self::Inject(kind) => Some(*kind),
             _ => None,
         }
     }
@@ -283,6 +308,7 @@ impl Role {
         match self {
             Self::Leader => "leader",
             Self::Follower => "follower",
+            Self::There => THERE,
         }
     }
 }
@@ -296,16 +322,41 @@ impl Step {
             others: None,
             is_one_way: false,
             is_busiest: false,
+            moment: None,
         }
     }
 
-    /// Returns whether a quiet story can have this step.
-    pub(super) fn is_quiet(&self) -> bool {
-        let is_single = self.others.is_none()
+    /// Returns whether the step has at most one name.
+    pub(super) fn is_single(&self) -> bool {
+        self.others.is_none()
             && self
                 .node
                 .as_ref()
-                .is_none_or(|it| it != ALL && !it.contains('+'));
+                .is_none_or(|it| it != ALL && !it.contains('+'))
+    }
+
+    /// Returns whether a story that does not say how it is told stays quiet with this step.
+    pub(super) fn is_quiet(&self) -> bool {
+        self.is_basic()
+            || matches!(self.verb, Verb::Inject(_) | Verb::End(_) | Verb::Look)
+            || self.verb == AWAIT && self.moment.is_some()
+    }
+
+    /// Returns whether a quiet story can take the step node by node.
+    pub(super) fn is_plain(&self) -> bool {
+        self.is_basic() && self.moment.is_none()
+    }
+
+    /// Returns whether the step needs calls that stay open while the story goes on.
+    pub(super) fn needs_episodes(&self) -> bool {
+        matches!(
+            self.verb,
+            Verb::Send(_) | Verb::Load | Verb::Flood | Verb::Drip | Verb::Agree
+        )
+    }
+
+    /// Returns whether a walk could have drawn the step, but for its moment.
+    fn is_basic(&self) -> bool {
         match self.verb {
             Verb::Calls(_) | Verb::Write => self.node.is_none() && self.role.is_none(),
             Verb::Start
@@ -317,7 +368,7 @@ impl Step {
             | Verb::Replace
             | Verb::Shrink
             | Verb::Grow
-            | Verb::Lead => is_single,
+            | Verb::Lead => self.is_single(),
             _ => false,
         }
     }
@@ -345,18 +396,32 @@ impl Step {
             }
             _ => self.node.clone(),
         };
-        let mut fault = defined(self.verb.kind()?, faults).aimed(aim);
+        let mut fault = defined(self.verb.kind()?, faults);
+        if aim.is_some() || self.role.is_some() {
+            fault = fault.aimed(aim);
+        }
         match (&mut fault, &self.verb) {
             (FaultSpec::Maintenance(all), Verb::Chore(name)) => all.chore = vec![name.clone()],
             (FaultSpec::WrongClock(it), Verb::Clock(how)) => {
                 (it.how, it.by) = (vec![*how], it.by.or(Some(JUMP)))
             }
-            (FaultSpec::Disk(it), _) => {
+            (FaultSpec::Disk(it), Verb::Stall) => {
                 (it.how, it.delay) = (vec![Trouble::Slow], it.delay.or(Some(STALL)))
             }
             _ => {}
         }
         Some(fault)
+    }
+
+    /// Returns the moment of the step in words, if it has one.
+    #[doc(hidden)]
+    pub fn when(&self) -> Option<String> {
+        let cue = self.moment.as_ref()?;
+        let node = cue.node.as_ref().map(|it| it.replace('+', " or "));
+        Some(format!(
+            "{cue} on {}",
+            node.as_deref().unwrap_or("any node")
+        ))
     }
 
     /// Returns the word before the other nodes.
@@ -384,7 +449,10 @@ fn verb<'a>(words: &mut impl Iterator<Item = &'a str>) -> Result<Verb, String> {
         .and_then(While::read)
         .ok_or("needs a time, such as 50ms or 0.5T");
     let clock = CLOCKS.iter().find(|it| Some(it.1) == word);
+    let kind = word.map(|it| it.parse().map_err(|e| format!("has an {e}")));
     Ok(match first {
+        "inject" => Verb::Inject(kind.ok_or("needs a fault of `schism list faults`")??),
+        "end" => Verb::End(kind.transpose()?),
         "calls" => Verb::Calls(count?),
         "send" => Verb::Send(count?),
         "release" => Verb::Release(count?),
@@ -397,7 +465,7 @@ fn verb<'a>(words: &mut impl Iterator<Item = &'a str>) -> Result<Verb, String> {
         _ => {
             let all = PLAIN.map(|verb| verb.word()).join(", ");
             return Err(format!(
-                "must begin with one of calls, chore, {all}, send, release, sent, wait, trickle, episode, clock"
+                "must begin with one of calls, chore, {all}, send, release, sent, wait, trickle, episode, clock, inject, end"
             ));
         }
     })
@@ -407,9 +475,42 @@ impl FromStr for Step {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let wrong = |why: &str| format!("the step {text:?} {why}");
-        let mut words = text.split_whitespace().peekable();
-        let mut step = Self::of(verb(&mut words).map_err(|why| wrong(&why))?);
+        // A chore or a node may be called `on`.
+        let plain = Self::read(text, None);
+        let (mut head, mut rest) = (Vec::new(), text);
+        while plain.is_err() && !rest.is_empty() {
+            let (word, after) = when::word(rest);
+            if word == ON {
+                let step = when::read(after).and_then(|it| Self::read(&head.join(" "), Some(it)));
+                return step.map_err(|why| format!("the step {text:?} {why}"));
+            }
+            head.push(word);
+            rest = after;
+        }
+        plain.map_err(|why| format!("the step {text:?} {why}"))
+    }
+}
+
+impl Step {
+    /// Reads the words before the moment. An error continues a sentence about the step.
+    fn read(text: &str, moment: Option<Cue>) -> Result<Self, String> {
+        let (mut words, has_moment) = (text.split_whitespace().peekable(), moment.is_some());
+        let moment = moment.map(Box::new);
+        if has_moment && text == AWAIT.word() {
+            return Ok(Self {
+                moment,
+                ..Self::of(AWAIT)
+            });
+        }
+        let mut step = Self {
+            moment,
+            ..Self::of(verb(&mut words)?)
+        };
+        let takes_nodes = match step.verb {
+            Verb::Settle | Verb::Load | Verb::Wait(_) | Verb::End(_) | Verb::Look => false,
+            Verb::Inject(kind) => FaultSpec::of(kind).fault_mut().aim(ALL),
+            _ => true,
+        };
         let of_connections = matches!(step.verb, Verb::Hold | Verb::Strand | Verb::Reset);
         let of_links = of_connections
             || matches!(
@@ -425,13 +526,14 @@ impl FromStr for Step {
         step.is_busiest = words
             .next_if(|it| of_connections && *it == BUSIEST)
             .is_some();
-        if !matches!(step.verb, Verb::Settle | Verb::Load | Verb::Wait(_)) {
+        if takes_nodes {
             let has_role = !matches!(
                 step.verb,
                 Verb::Start | Verb::Heal | Verb::Resume | Verb::Elect | Verb::Grow
             );
             let mut roles = [Role::Leader, Role::Follower]
                 .into_iter()
+                .chain(has_moment.then_some(Role::There))
                 .filter(|_| has_role);
             step.role = roles.find(|role| words.next_if_eq(&role.word()).is_some());
             step.node = words.next_if(|it| !joints.contains(it)).map(str::to_owned);
@@ -439,15 +541,24 @@ impl FromStr for Step {
         if let Some(joint) = words.next_if(|it| joints.contains(it)) {
             let others = words
                 .next()
-                .ok_or_else(|| wrong(&format!("needs nodes after {joint:?}")))?;
+                .ok_or_else(|| format!("needs nodes after {joint:?}"))?;
             (step.others, step.is_one_way) = (Some(others.to_owned()), joint == "to");
         }
-        let needs_node = step.verb.kind().is_some() || step.others.is_some();
+        let is_fault = step.verb.kind().is_some();
+        let is_unnamed = step.role.is_none() && step.node.is_none();
+        if has_moment && is_fault && is_unnamed && takes_nodes && step.verb != Verb::Elect {
+            step.role = Some(Role::There);
+        }
+        let needs_node = is_fault && !matches!(step.verb, Verb::Inject(_)) || step.others.is_some();
+        let is_there = step.role == Some(Role::There);
         match words.next() {
-            Some(word) => Err(wrong(&format!("has no place for {word:?}"))),
-            None if needs_node && step.role.is_none() && step.node.is_none() => Err(wrong(
-                "needs a node: leader, follower, or a name such as n1",
-            )),
+            Some(word) => Err(format!("has no place for {word:?}")),
+            None if needs_node && is_unnamed && !is_there => {
+                Err("needs a node: leader, follower, or a name such as n1".to_owned())
+            }
+            None if is_there && step.moment.iter().any(|it| it.anyway) => {
+                Err("needs a node for the case that its moment does not come".to_owned())
+            }
             None => Ok(step),
         }
     }
@@ -461,6 +572,8 @@ impl fmt::Display for Step {
                 write!(f, " {count}")?
             }
             Verb::Chore(name) | Verb::Episode(name) => write!(f, " {name}")?,
+            Verb::Inject(kind) | Verb::End(Some(kind)) => write!(f, " {kind}")?,
+            Verb::Wait(_) if self.verb == AWAIT && self.moment.is_some() => {}
             Verb::Wait(time) | Verb::Trickle(time) => write!(f, " {time}")?,
             Verb::Clock(how) => CLOCKS
                 .iter()
@@ -469,12 +582,15 @@ impl fmt::Display for Step {
             _ => {}
         }
         let others = self.others.as_deref();
+        let moment = self.moment.as_deref().map(when::write);
         let words = [
             self.is_busiest.then_some(BUSIEST),
             self.role.map(Role::word),
             self.node.as_deref(),
             others.map(|_| self.joint()),
             others,
+            moment.as_ref().map(|_| ON),
+            moment.as_deref(),
         ];
         words
             .into_iter()

@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use history::fault::FaultId;
-
-use super::{KINDS, Step, Verb, Walk, cast::Cast, walk::Walker};
+use super::{KINDS, Step, Story, Teller, Verb, Walk, cast::Cast, walk::Walker};
+use crate::{Faults, Kind};
 
 fn cast(size: usize, leader: usize) -> Cast {
     let mut cast = Cast::new((1..=size).map(|n| format!("n{n}")));
@@ -39,13 +38,102 @@ fn a_step_reads_back_the_same_and_a_wrong_one_says_what_it_lacks() {
 }
 
 #[test]
+fn every_fault_is_a_step_and_a_moment_reads_back() {
+    for kind in Kind::ALL {
+        for text in [
+            format!("inject {kind}"),
+            format!("end {kind}"),
+            format!("inject {kind} on log x"),
+        ] {
+            let step: Step = text.parse().unwrap();
+            assert_eq!(step.to_string().parse(), Ok(step));
+        }
+    }
+    for text in [
+        "inject partition ring",
+        "inject cpu leader n1",
+        "end",
+        "look",
+        "chore on on",
+        "wait on log \"a \\\"b\\\" on c\" number 2 at leader",
+        "wait 5ms on change #.log",
+        "kill there n1 on first-write a/#.tmp while starting at n1+n2 within 3s alone",
+        "hold n1 to n2 on sync wal anyway",
+    ] {
+        assert_eq!(text.parse::<Step>().unwrap().to_string(), text);
+    }
+    assert_eq!(
+        "kill on sync wal".parse::<Step>(),
+        "kill there on sync wal".parse()
+    );
+    for (text, said) in [
+        ("inject", "needs a fault"),
+        ("inject cup", "did you mean cpu"),
+        ("inject wan n1", "no place"),
+        ("kill n1 on", "needs a moment"),
+        ("kill n1 on sync", "needs a file"),
+        ("kill n1 on log two words", "double quotes"),
+        ("kill n1 on log \"open", "open quote"),
+        ("kill n1 on log x alone", "no place"),
+        ("kill n1 on sync wal number 0", "from 1"),
+        ("kill on sync wal anyway", "needs a node"),
+    ] {
+        assert!(text.parse::<Step>().unwrap_err().contains(said), "{text}");
+    }
+}
+
+fn story(text: &str) -> Story {
+    serde_yaml::from_str(text).unwrap()
+}
+
+#[test]
+fn the_steps_decide_how_a_story_is_told_unless_a_key_does_and_fewer_steps_keep_that() {
+    for (text, has_episodes) in [
+        ("[calls 2, cut follower n1, heal]", false),
+        ("[calls 2, cut follower n1, heal, wait 1ms]", true),
+        (
+            "[inject cpu n1, kill n1 on sync wal, wait on log x, end]",
+            false,
+        ),
+        ("quiet: [cut n1, wait 1ms]", false),
+        ("episodes: [cut n1]", true),
+    ] {
+        let whole = story(text);
+        assert_eq!(whole.has_episodes(), has_episodes, "{text}");
+        let part = whole.with_steps(&whole.steps().unwrap()[..1]);
+        assert_eq!(part.has_episodes(), has_episodes, "{text}");
+    }
+    for text in [
+        "quiet: [send 3 n1]",
+        "{ quiet: [], episodes: [] }",
+        "{ episodes: [write], steps: 3 }",
+    ] {
+        assert!(serde_yaml::from_str::<Story>(text).is_err(), "{text}");
+    }
+}
+
+#[test]
+fn an_injected_fault_has_the_options_of_the_user_and_not_those_of_another_step() {
+    let story = story("[stall n1, inject disk n2, inject disk]");
+    let mut faults: Faults = serde_yaml::from_str("disk: { how: full, at: n3 }").unwrap();
+    let own = faults.0[0].fault.clone();
+    story.settle(&mut faults);
+    let of = |at: usize| story.steps().unwrap()[at].fault(&faults).unwrap();
+    assert_eq!([of(1), of(2)], [own.aimed(["n2"]), own.clone()]);
+    assert_ne!(of(0), own.aimed(["n1"]));
+}
+
+/// Callers hold a teller across an `await`.
+const _: fn(Teller<'static>) -> Box<dyn Send + Sync> = |it| Box::new(it);
+
+#[test]
 fn nodes_swap_their_parts_to_fit_a_role_and_steps_without_sense_are_left_out() {
     let mut cast = cast(3, 2);
     let written = "kill leader n1, stop n1, heal n1, cut follower n3, start n1, lead n1, kill leader n2, start, start";
     let mut told = Vec::new();
     for step in written.split(", ") {
         for step in cast.bind(&step.parse().unwrap()) {
-            cast.follow(&step, FaultId(0));
+            cast.follow(&step);
             told.push(step.to_string());
         }
     }
@@ -68,7 +156,7 @@ fn walk(
     let mut walker = Walker::new(&options, means, memory.clone(), seed);
     while let Some(step) = walker.next(&cast) {
         steps.push((step.clone(), cast.present().len()));
-        cast.follow(&step, FaultId(0));
+        cast.follow(&step);
         let (present, named) = (cast.present(), |at: &usize| {
             step.node == Some(format!("n{}", at + 1))
         });

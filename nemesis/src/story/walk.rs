@@ -102,7 +102,7 @@ impl Walker {
         let must_elect = has_heir && !self.kinds.contains(&Kind::MoveLeader);
         let is_teaching = cast.leader.is_some_and(|at| cast.has_just_recovered(at));
         for (at, member) in cast.members.iter().enumerate() {
-            if let Some((_, end)) = &member.absent {
+            if let Some(end) = &member.absent {
                 let whose = if member.is_behind { "behind" } else { "" };
                 let weight = 2.0 * when(is_teaching, 3.0) * when(!serves, 2.0);
                 add(whose, weight, cast.step(end.clone(), at));
