@@ -1,4 +1,4 @@
-//! Reads the headers of a frame, and writes TCP's resets. A frame begins with a `virtio_net_hdr`.
+//! Reads the headers of a frame, and writes TCP's resets and acknowledgements. A frame begins with a `virtio_net_hdr`.
 
 /// The positions of the headers of Ethernet and of IP.
 const ETHERNET: usize = 10;
@@ -29,6 +29,7 @@ pub(super) struct Segment {
     pub(super) seq: u32,
     pub(super) ack: u32,
     pub(super) flags: u8,
+    pub(super) window: u16,
     /// The number of bytes of data.
     pub(super) length: u32,
 }
@@ -56,6 +57,7 @@ fn segment(frame: &[u8]) -> Option<Segment> {
         seq: u32::from_be_bytes(array(frame, tcp + 4)?),
         ack: u32::from_be_bytes(array(frame, tcp + 8)?),
         flags: *frame.get(tcp + 13)?,
+        window: u16::from_be_bytes(array(frame, tcp + 14)?),
         length: frame.len().checked_sub(data)? as u32,
     })
 }
@@ -81,9 +83,20 @@ impl Segment {
             seq: self.ack,
             ack: self.end(),
             flags: RST | ACK,
+            window: 0,
             length: 0,
             ..self
         }
+    }
+
+    /// Returns its acknowledgement and its window alone, if they say more than those of the segment `before`.
+    pub(super) fn news(self, before: &Self) -> Option<Self> {
+        let is_news = self.ack != before.ack || self.window > before.window;
+        (is_news && self.flags & (ACK | SYN | RST) == ACK).then_some(Self {
+            flags: ACK,
+            length: 0,
+            ..self
+        })
     }
 
     /// Returns the frame of a segment without data.
@@ -100,7 +113,8 @@ impl Segment {
             ports.as_flattened(),
             numbers.as_flattened(),
             &[0x50, self.flags],
-            &[0; 6],
+            &self.window.to_be_bytes(),
+            &[0; 4],
         ]
         .concat();
         let sum = checksum(&[addresses, &[0, 6, 0, 20], &tcp].concat());

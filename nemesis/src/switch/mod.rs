@@ -1,5 +1,5 @@
 //! A switch between the nodes of a lab. It delays and drops packets, and resets connections as a firewall does. It reads no data and
-//! acknowledges none, so TLS makes no difference, and the timers of TCP work as on any network.
+//! acknowledges none that a node has not, so TLS makes no difference, and the timers of TCP work as on any network.
 //!
 //! A *piece* is a packet with data that was not sent before. That is mostly one write of a server.
 
@@ -28,7 +28,7 @@ type Way = (Link, [u16; 2]);
 pub(crate) enum Rule {
     #[default]
     Open,
-    /// Data waits. Handshakes and bare acknowledgements pass, so the other direction works.
+    /// Data waits. Handshakes and acknowledgements pass, also those that ride on the data, so the other direction works.
     Hold,
     /// All packets are lost.
     Cut,
@@ -148,6 +148,13 @@ impl Fabric {
                 || (waits || flow.is_held) && (it.length > 0 || closes && flow.waiting > 0);
             // What is sent again already waits.
             is_lost |= waits && (it.length > 0 && !is_new && flow.waiting > 0 || lane.bytes > ROOM);
+            if waits
+                && !flow.is_stranded
+                && lane.rule != Rule::Cut
+                && let Some(news) = it.news(&flow.last)
+            {
+                (self.deliver)(link.1, &news.frame());
+            }
             (flow.last, flow.is_closed) = (it, flow.is_closed || closes);
             flow.bytes += u64::from(it.length);
             if !is_lost {

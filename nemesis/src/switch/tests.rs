@@ -41,6 +41,8 @@ impl Bench {
 #[test]
 fn held_data_comes_a_piece_at_a_time_and_once_while_the_other_direction_works() {
     let (bench, first) = (Bench::new(), u32::MAX - 4);
+    bench.send(0, 1, first, 0);
+    bench.delivered();
     bench.0.lock().set(THERE, Some(Rule::Hold), 0);
     for seq in [first, 5, first, 15] {
         bench.send(0, 1, seq, 10);
@@ -56,6 +58,43 @@ fn held_data_comes_a_piece_at_a_time_and_once_while_the_other_direction_works() 
     assert_eq!(bench.delivered(), [5, 15, 25]);
     bench.0.lock().heal();
     assert_eq!(bench.delivered(), [35]);
+}
+
+#[test]
+fn an_acknowledgement_that_rides_on_held_data_passes_alone_and_once() {
+    let passes = |rule, is_stranded| {
+        let bench = Bench::new();
+        bench.send(0, 1, 10, 0);
+        bench.0.lock().set(THERE, Some(rule), 0);
+        bench
+            .0
+            .lock()
+            .strand(if is_stranded { THERE } else { &[] }, false);
+        bench.delivered();
+        for (seq, ack, window) in [(10, 9, 50), (20, 9, 50), (10, 12, 50), (30, 12, 80)] {
+            let segment = Segment {
+                ports: [1, 80],
+                seq,
+                ack,
+                window,
+                flags: ACK,
+                ..Segment::default()
+            };
+            bench.0.take(0, 1, &[segment.frame(), vec![0; 10]].concat());
+        }
+        Vec::from_iter(
+            bench
+                .1
+                .try_iter()
+                .map(|(_, it)| (it.ack, it.window, it.length)),
+        )
+    };
+    assert_eq!(
+        passes(Rule::Hold, false),
+        [(9, 50, 0), (12, 50, 0), (12, 80, 0)]
+    );
+    assert_eq!(passes(Rule::Hold, true), []);
+    assert_eq!(passes(Rule::Cut, false), []);
 }
 
 #[test]
