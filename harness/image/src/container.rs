@@ -1,6 +1,6 @@
 //! How the entry point of an image is started.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -24,6 +24,14 @@ pub struct Container {
     pub hostname: Option<String>,
     /// The addresses of further host names, with spaces between those of one name.
     pub hosts: BTreeMap<String, String>,
+    /// Its address in the `hosts` of the other containers, if its names should end with it.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+    /// The names in `hosts` that have the address of a container only while that runs.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub fleeting: BTreeSet<String>,
     /// The node's data directory. Each volume is a folder in it.
     pub data: String,
     /// Volumes besides those of the image.

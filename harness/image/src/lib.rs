@@ -32,6 +32,12 @@ pub use self::{
 pub const CACHE: &str = "/var/cache/schism/images";
 /// The folder that all nodes of a lab share. A missing folder in it that a container binds begins as a volume does.
 pub const SHARED: &str = "/usr/lib/schism/shared";
+/// The folder with the `/etc/hosts` of the containers that have an [`address`](Container::address).
+#[doc(hidden)]
+pub const NAMES: &str = "/usr/lib/schism/shared/names";
+/// While that folder has this file, a container loses its names when it ends.
+#[doc(hidden)]
+pub const NAMES_FOLLOW: &str = "follow";
 /// The profiles that AppArmor has loaded.
 const PROFILES: &str = "/sys/kernel/security/apparmor/profiles";
 /// The files of an image, in its folder.

@@ -11,7 +11,7 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Error, Layout, Node, Processes, Remote,
     RemoteExt as _,
 };
-use image::{Container, Image, SHARED};
+use image::{Container, Image, NAMES, NAMES_FOLLOW, SHARED};
 use kit::{Deployment, Release, Software};
 use subject::exit::Failure;
 
@@ -91,7 +91,9 @@ impl Project {
                 .iter()
                 .map(|it| (it.1.clone(), network.container(*it), network.of_node(*it))),
         );
-        let place = |(part, (node, container, network)): (Part, _)| {
+        let keeps_names = self.sought.keeps_names;
+        let place = |(part, (node, mut container, network)): (Part, (_, Container, _))| {
+            container.address.take_if(|_| keeps_names);
             let (mut chosen, image) = (
                 Deployment::default(),
                 part.image.clone().expect("it was fetched"),
@@ -278,7 +280,9 @@ impl Housing for Composed {
         self.leave(cluster)?;
         self.all.iter().try_for_each(|it| self.send(it, true))?;
         *self.seen() = up::up(self)?;
-        Ok(())
+        // Until now, a container that ended was started again.
+        let follow = Command::script(r#"[ ! -d "$1" ] || : >"$1/$2""#, [NAMES, NAMES_FOLLOW]);
+        self.remote(&self.all[0]).run(&follow.root()).map(drop)
     }
 
     fn leave(&self, _: &Cluster) -> Result<(), Error> {
@@ -287,7 +291,7 @@ impl Housing for Composed {
         self.lab
             .on_all(self.lab.nodes(), |_, remote| remote.run(&reset))?;
         self.remote(&self.all[0])
-            .run(&Command::script(r#"rm -rf "$1"/volume-*"#, [SHARED]).root())?;
+            .run(&Command::script(r#"rm -rf "$1"/volume-* "$2""#, [SHARED, NAMES]).root())?;
         self.all[0].release.clear(&self.lab)
     }
 

@@ -208,6 +208,8 @@ struct Sought {
     members: Vec<String>,
     companions: Vec<String>,
     strikes_disks: bool,
+    /// Whether names resolve while their container is down. Crash states start all containers at once.
+    keeps_names: bool,
     /// The nodes that the target asks for. If there are any, they are the members and the companions, in that order.
     layout: Layout,
 }
@@ -316,6 +318,7 @@ impl Project {
             },
             members: cluster.members.clone(),
             companions: cluster.companions.clone(),
+            keeps_names: config.schedule.crashes().is_some(),
             strikes_disks: crate::execute::whereabouts::is_in_question(config),
         };
         let places = places(&files)?;

@@ -107,6 +107,17 @@ impl Network<'_> {
                 .into_iter()
                 .filter_map(|(name, alias)| Some((alias, names.get(&name)?.clone()))),
         );
+        // An engine writes only the extra names and the container's own into its file. The others are in its DNS.
+        let is_fixed = |it: &String| {
+            extra.contains_key(it) || it == HOST.0 || container.hostname.as_ref() == Some(it)
+        };
+        container.fleeting = container
+            .hosts
+            .keys()
+            .filter(|it| !is_fixed(it))
+            .cloned()
+            .collect();
+        container.address = Some(address(own));
         container.hosts.extend(
             extra
                 .into_iter()

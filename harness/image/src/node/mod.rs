@@ -5,10 +5,12 @@
 //! create [JSON]         creates the volumes of a container; without JSON, reads it from standard input
 //! start [JSON]          also becomes its entry point; without JSON, that of the last container
 //! run PROGRAM ARG…      becomes a program of the image, with the mounts of the container if there is one
+//! watch PID             withdraws the names of the container when this process ends
 //! remove                discards all that was written to the image
 //! ```
 
 mod enter;
+mod names;
 mod volumes;
 
 use std::{
@@ -121,6 +123,7 @@ fn act(folder: &Path, verb: &str, rest: &[String]) -> Result<(), Error> {
                 .start(&container(&json.unwrap_or_default())?)
                 .map(drop)
         }
+        ("watch", [id]) => names::watch(id).map_err(failed("update", Path::new(crate::NAMES))),
         ("run", [_, ..]) => Site::open(folder)?.run(rest).map(drop),
         _ => Err(Error::Refused(
             "usage: schism node image FOLDER place|create|start|run|remove …".to_owned(),
@@ -252,19 +255,29 @@ impl<'a> Site<'a> {
         }
         let hosts = container.hosts_file(&fs::read_to_string("/etc/hosts").unwrap_or_default());
         let json = serde_json::to_string(container).unwrap_or_default();
-        for (name, text) in [
-            ("hosts", hosts),
-            ("hostname", hostname(container) + "\n"),
-            (CONTAINER, json),
+        if let Some(file) = names::file(container) {
+            names::note(&file, container, &hosts).map_err(failed("write", &file))?;
+        }
+        for (file, text) in [
+            (self.hosts(container), hosts),
+            (self.folder.join("hostname"), hostname(container) + "\n"),
+            (self.folder.join(CONTAINER), json),
         ] {
-            let file = self.folder.join(name);
             volumes::replace(&file, &text).map_err(failed("write", &file))?;
         }
         Ok(())
     }
 
+    /// Returns the `/etc/hosts` of a container.
+    fn hosts(&self, container: &Container) -> PathBuf {
+        names::file(container).unwrap_or_else(|| self.folder.join("hosts"))
+    }
+
     fn start(&self, container: &Container) -> Result<Infallible, Error> {
         self.create(container)?;
+        if let Some(file) = names::file(container) {
+            names::announce(&file, self.folder).map_err(failed("announce the names of", &file))?;
+        }
         let entry = self.entry(Some(container), container.user.as_deref())?;
         let log =
             enter::pipe_to_log().map_err(failed("make a pipe for the log of", self.folder))?;
@@ -322,12 +335,11 @@ impl<'a> Site<'a> {
                     .chain(container.binds.clone());
                 mounts.extend(binds.map(|(path, from)| (path.into(), Mount::Bind(from.into()))));
                 mounts.extend(container.tmpfs.iter().map(|it| (it.into(), Mount::Empty)));
-                mounts.extend(["hosts", "hostname"].map(|it| {
-                    (
-                        Path::new("/etc").join(it),
-                        Mount::Bind(self.folder.join(it)),
-                    )
-                }));
+                let own = [
+                    ("/etc/hosts", self.hosts(container)),
+                    ("/etc/hostname", self.folder.join("hostname")),
+                ];
+                mounts.extend(own.map(|(path, from)| (path.into(), Mount::Bind(from))));
             }
         }
         let container = container.unwrap_or(&plain);
