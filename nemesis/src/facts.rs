@@ -26,6 +26,9 @@ pub struct Facts {
     /// Whether a power failure tore a write.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub torn: bool,
+    /// Whether the nodes of a power failure sent nothing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub silent: bool,
     /// Whether a chore got no answer in time. It may still take effect.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub timed_out: bool,

@@ -29,6 +29,8 @@ run:
   filesystem: simulated  # what decides the losses of lose-unsynced: schism's model of a disk, or ext4 or xfs in an image
   write_back: 35s        # the age at which the simulated disk keeps a write that was not synced, as Linux does
   synced_start: false    # lose-unsynced spares what was written before the workload began, as on a cluster that has run for a while
+  silent_power: false    # in a lab, a node without power sends nothing, and leaves half-open connections; otherwise they are closed
+  residents: false       # in the run's own lab, a process on each node runs the commands in place of SSH, as in hunts, episodes and crash states
   optional_steps: false  # a written step that does not happen, such as an election, is only listed, and the run can pass
 
 cases: []                # [{ workload: register, faults: [none, partition+kill], seeds: 3 }]: if any cases are listed, they run instead of the single workload and faults above

@@ -384,6 +384,10 @@ pub(crate) struct RunConfig {
     pub(crate) write_back: Time,
     /// True if a power failure cannot lose what the system wrote before the workload began.
     pub(crate) synced_start: bool,
+    /// Whether a node of a lab sends nothing while it has no power.
+    pub(crate) silent_power: bool,
+    /// Whether commands reach the nodes of the run's own lab through residents, and not over SSH.
+    pub(crate) residents: bool,
     /// Whether written steps that do not happen are only listed.
     pub(crate) optional_steps: bool,
 }
@@ -586,7 +590,7 @@ mod tests {
         assert_eq!(
             complaint("version: 1\nrun:\n  tyme: 5s\n"),
             "DIR/x.yaml:3:3: run: unknown key `tyme`; did you mean `time`?\n\n  3 |   tyme: 5s\n    |   ^\n\n\
-             keys here: time, concurrency, rate, reads, op_timeout, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns, availability, long_after, filesystem, write_back, synced_start, optional_steps"
+             keys here: time, concurrency, rate, reads, op_timeout, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns, availability, long_after, filesystem, write_back, synced_start, silent_power, residents, optional_steps"
         );
     }
 

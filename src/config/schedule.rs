@@ -160,7 +160,8 @@ impl Config {
 
     /// Returns whether residents run the commands of the nodes.
     pub(crate) fn has_residents(&self) -> bool {
-        cfg!(feature = "agent") && self.has_own_lab() && self.schedule.has_episodes()
+        let needs = self.schedule.has_episodes() || self.schedule.crashes().is_some();
+        cfg!(feature = "agent") && self.has_own_lab() && (needs || self.run.residents)
     }
 
     /// Returns the pace of the servers, unless it is the normal one.
@@ -211,6 +212,10 @@ impl Config {
             );
         }
         match &self.schedule {
+            _ if self.run.silent_power && lab.is_none() => bad(
+                "run.silent_power",
+                "only the nodes of a lab can be made silent; on hosts, the fault `power` is silent by itself",
+            ),
             Schedule::Live(spec) => match self.faults.0.iter().find_map(|it| it.timing(time).err())
             {
                 Some(e) => bad("faults", &e.to_string()),

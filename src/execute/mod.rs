@@ -35,7 +35,6 @@ mod recover;
 mod refusal;
 pub(crate) mod refuse;
 pub(crate) mod releases;
-#[cfg(feature = "agent")]
 mod residents;
 mod seal;
 mod search;

@@ -115,13 +115,14 @@ impl Stage {
             in_force: Mutex::default(),
             first: Arc::clone(&first_fault),
         };
+        let is_brisk = config.has_residents() && config.schedule.has_episodes();
         let injector = injector(
             &watch,
             ready.capabilities,
             ready.deadman,
             &counters,
             sides,
-            config.has_residents(),
+            is_brisk,
         )?;
         let (last_key, workload) = (clients.last_key(), config.workload.0);
         let ends = config.schedule.ends_at_a_crash(config.run.fail_fast);
@@ -129,7 +130,8 @@ impl Stage {
             injector
                 .following(Box::new(move || Some((workload, last_key.get()?))))
                 .mounting(ready.mounts)
-                .with_residents(config.has_residents()),
+                .in_silence(config.run.silent_power)
+                .with_residents(is_brisk),
             ends.then(|| enough.clone()),
         );
         let ui = Arc::clone(ui);

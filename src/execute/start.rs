@@ -37,10 +37,6 @@ const HEALING: Duration = Duration::from_secs(30);
 
 /// Starts the system, runs the workload, and always stops the system again.
 pub(super) fn serve(mut ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
-    #[cfg(feature = "agent")]
-    if ready.config.has_residents() {
-        super::residents::settle(&mut ready)?;
-    }
     let (cluster, system) = (ready.cluster.clone(), Arc::clone(ready.service.system()));
     let spec = ready.config.schedule.live().cloned().unwrap_or_default();
     let asked = (&spec, &ready.config.faults);

@@ -1,10 +1,11 @@
 //! Runs in a lab what `docker compose up` would. Each service checks its own surroundings, and ends if they are not as under an engine.
 
 use super::images::{read, with_images};
-use crate::support::root;
+use crate::support::{Shell, root};
 
 /// The member needs what the set-up service has written, and what the companion's health check has stored there. It reaches the
 /// companion by a published port, and listens only at its own address. Its server leaves its parent, as PostgreSQL does under Patroni.
+/// It also says whether the companion's name resolves.
 const COMPOSE: &str = r#"
 services:
   keys:
@@ -27,6 +28,8 @@ services:
     command: >-
       sh -ec 'read key </keys/key; read name </etc/hostname;
       echo "start $$key $$name $$(etcdctl --endpoints host.docker.internal:8080 get --print-value-only checked)" >/dev/stderr;
+      while sleep 0.1; do now=lost; ! getent hosts registry >/dev/null || now=found;
+      [ $$now = "$$was" ] || echo "name $$now" >&2; was=$$now; done &
       setsid -f etcd --data-dir /data --enable-v2 --heartbeat-interval 20 --election-timeout 100
       --listen-client-urls http://172.20.0.9:2379 --advertise-client-urls http://db:2379 8>&-; exec sleep infinity'
   former: { image: ./shell.tar, depends_on: [db], command: "etcdctl --endpoints store:2379 put formed yes" }
@@ -59,10 +62,7 @@ run: { time: 9s, rate: 40/s, concurrency: 2 }
 schedule: { script: [{ at: 1s, inject: kill@n1, for: 500ms }, { at: 4s, inject: kill@n3, for: 1s }, { at: 6s, inject: partition@n3, for: 2s }] }
 ";
 
-#[test]
-#[ignore = "needs root, sshd, nft, etcd, etcdctl and docker-compose"]
-fn services_start_in_their_order_and_clients_follow_names_and_published_ports() {
-    let (shell, _alone) = with_images(&["shell"]);
+fn write_files(shell: &Shell) {
     let adapter = "{ adapter: kv, port: 2379, stdio: python3 kv.py }";
     for (file, text) in [
         ("compose.yaml", COMPOSE),
@@ -72,6 +72,19 @@ fn services_start_in_their_order_and_clients_follow_names_and_published_ports() 
     ] {
         shell.write(file, text);
     }
+}
+
+/// Returns what the member has said about the companion's name.
+fn names(shell: &Shell) -> String {
+    let log = read(shell, "nodes/n1/schism-compose.log");
+    Vec::from_iter(log.lines().filter_map(|it| it.strip_prefix("name "))).join(" ")
+}
+
+#[test]
+#[ignore = "needs root, sshd, nft, etcd, etcdctl and docker-compose"]
+fn services_start_in_their_order_and_clients_follow_names_and_published_ports() {
+    let (shell, _alone) = with_images(&["shell"]);
+    write_files(&shell);
     shell
         .schism(&["hunt", "--dry-run"])
         .code(0)
@@ -86,6 +99,7 @@ fn services_start_in_their_order_and_clients_follow_names_and_published_ports() 
     shell.judged(&["run"]).code(0).says("3 verified");
     let log = read(&shell, "nodes/n1/schism-compose.log");
     assert_eq!(log.matches("start key db yes\n").count(), 2, "{log}");
+    assert!(names(&shell).ends_with("found lost found"), "{log}");
     assert_eq!(std::fs::read("/etc/hosts").unwrap(), hosts);
     shell.write(".env", "KEYS=7");
     shell
@@ -95,11 +109,35 @@ fn services_start_in_their_order_and_clients_follow_names_and_published_ports() 
     root::assert_nothing_left(shell.path());
 }
 
-#[cfg(feature = "redis")]
 mod nightly {
     use super::*;
 
+    #[test]
+    #[ignore = "needs root, sshd, nft, etcd, etcdctl and docker-compose"]
+    fn a_name_ends_with_the_power_of_its_container_and_outlasts_a_pause() {
+        let (shell, _alone) = with_images(&["shell"]);
+        write_files(&shell);
+        let (config, _) = CONFIG.split_once("schedule").unwrap();
+        let script =
+            "[{ at: 1s, inject: pause@n3, for: 1s }, { at: 3s, inject: power@n3, for: 3s }]";
+        shell.write(
+            "schism.yaml",
+            &format!("{config}schedule: {{ script: {script} }}"),
+        );
+        shell
+            .judged(&[
+                "run",
+                "--set",
+                "run.residents=true",
+                "--set",
+                "run.silent_power=true",
+            ])
+            .code(0);
+        assert_eq!(names(&shell), "found lost found");
+    }
+
     /// The file does not show that `eye` is a sentinel and `twin` a replica. `lone` has other data.
+    #[cfg(feature = "redis")]
     const HIDDEN: &str = r#"
 x-redis: &redis { image: ./redis.tar, command: sh -ec 'eval "$$RUN --protected-mode no"' }
 services:
@@ -116,6 +154,7 @@ services:
 volumes: { fixed: {} }
 "#;
 
+    #[cfg(feature = "redis")]
     #[test]
     #[ignore = "needs root, sshd, nft, /dev/fuse, Redis and docker-compose"]
     fn members_are_those_that_answer_and_a_lent_volume_loses_power() {

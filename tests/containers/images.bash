@@ -16,7 +16,7 @@ etcd() {
 }
 
 shell() {
-  SETTINGS='"Volumes": { "/data": {} },' "$image" lab/shell '["sh"]' sh etcd etcdctl setsid sleep
+  SETTINGS='"Volumes": { "/data": {} },' "$image" lab/shell '["sh"]' sh etcd etcdctl setsid sleep getent
 }
 
 postgres() {

@@ -25,8 +25,11 @@ mod members;
 mod moments;
 mod nodes;
 mod overlaps;
+mod peers;
 mod placed;
 mod refusals;
+#[cfg(feature = "agent")]
+mod residents;
 mod roles;
 mod secrets;
 mod stories;

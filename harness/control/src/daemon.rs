@@ -26,6 +26,45 @@ pub struct Daemon {
     pub pid_file: String,
 }
 
+/// The commands of a daemon that a lab's resident carries out without their scripts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Deed {
+    /// [`Daemon::state`].
+    Look,
+    /// [`Daemon::kill`].
+    Kill,
+    /// [`Daemon::start`].
+    Start,
+    /// [`Daemon::pause`].
+    Pause,
+    /// [`Daemon::resume`].
+    Resume,
+}
+
+impl Deed {
+    const ALL: [Self; 5] = [
+        Self::Look,
+        Self::Kill,
+        Self::Start,
+        Self::Pause,
+        Self::Resume,
+    ];
+
+    /// Returns the name of its script, which is that script's `$0`.
+    fn name(self) -> &'static str {
+        match self {
+            Self::Look => "schism-daemon-state",
+            Self::Kill => "schism-daemon-kill",
+            Self::Start => "schism-daemon-start",
+            Self::Pause => "schism-daemon-pause",
+            Self::Resume => "schism-daemon-resume",
+        }
+    }
+}
+
+/// The position of `$0` among the words of [`Command::script`].
+const NAME: usize = 3;
+
 /// The shell functions that the scripts of this module share.
 const COMMON: &str = concat!(
     include_str!("daemon/find.sh"),
@@ -56,13 +95,17 @@ impl Daemon {
     pub fn start(&self) -> Command {
         let fixed = [self.directory.clone(), self.environment_file()];
         let words = fixed.into_iter().chain(self.argv.iter().cloned());
-        self.script(include_str!("daemon/start.sh"), words)
+        self.deed(Deed::Start, include_str!("daemon/start.sh"), words)
     }
 
     /// Returns a command that sends SIGKILL to the daemon and to all processes that it started, and waits until they are
     /// gone.
     pub fn kill(&self) -> Command {
-        self.script("stopping\nfamily STOP\nend\nrm -f \"$pid_file\"\n", [])
+        self.deed(
+            Deed::Kill,
+            "stopping\nfamily STOP\nend\nrm -f \"$pid_file\"\n",
+            [],
+        )
     }
 
     /// Returns a command that asks the daemon to end, with SIGTERM, and waits until the daemon and all processes that it
@@ -100,12 +143,12 @@ shift
     /// Returns a command that sends SIGSTOP to the daemon and to all processes that it started, and waits until they have
     /// stopped.
     pub fn pause(&self) -> Command {
-        self.script(include_str!("daemon/pause.sh"), [])
+        self.deed(Deed::Pause, include_str!("daemon/pause.sh"), [])
     }
 
     /// Returns a command that sends SIGCONT to the daemon and to all processes that it started, so that they continue.
     pub fn resume(&self) -> Command {
-        self.script("family CONT\n", [])
+        self.deed(Deed::Resume, "family CONT\n", [])
     }
 
     /// Returns a command that prints the state of the daemon: `running`, `paused` or `gone`.
@@ -114,7 +157,7 @@ shift
 find || { echo gone; exit 0; }
 [ "$state" = T ] && echo paused || echo running
 "#;
-        self.script(STATE, [])
+        self.deed(Deed::Look, STATE, [])
     }
 
     /// Returns a command that prints how the daemon last ended. See [`Processes::ending`].
@@ -138,6 +181,28 @@ rm -rf "$1"
         Command::script(REMOVE, [self.directory.clone()])
             .root()
             .idempotent()
+    }
+
+    /// Returns the deed that a command is named after, and its daemon. Only a start has the daemon's directory and its words.
+    #[doc(hidden)]
+    pub fn asked(command: &Command) -> Option<(Deed, Self)> {
+        let [name, pid_file, log, rest @ ..] = command.argv.get(NAME..)? else {
+            return None;
+        };
+        let deed = Deed::ALL.into_iter().find(|it| it.name() == name)?;
+        let daemon = Self {
+            argv: rest.get(2..).unwrap_or_default().to_vec(),
+            directory: rest.first().cloned().unwrap_or_default(),
+            log: log.clone(),
+            pid_file: pid_file.clone(),
+        };
+        Some((deed, daemon))
+    }
+
+    fn deed(&self, deed: Deed, script: &str, args: impl IntoIterator<Item = String>) -> Command {
+        let mut command = self.script(script, args);
+        deed.name().clone_into(&mut command.argv[NAME]);
+        command
     }
 
     /// Returns a command that runs a script with the shared shell functions.

@@ -14,6 +14,8 @@ mod node;
 mod parcel;
 mod quote;
 mod remote;
+#[doc(hidden)]
+pub mod silence;
 mod sockets;
 mod ssh;
 mod sudo;
@@ -26,6 +28,8 @@ pub use capability::{
 };
 pub use command::{Command, Output, TELLS};
 pub use container::{Container, Engine};
+#[doc(hidden)]
+pub use daemon::Deed;
 pub use daemon::{Daemon, Daemons, Supervised};
 pub use health::{
     Digest, ENDED_AT_ONCE, Excuse, Excused, Illness, Replicas, STARVED, STOPPED, ending, starved,
@@ -36,6 +40,8 @@ pub use local::Local;
 pub use node::Node;
 pub use parcel::Parcel;
 pub use quote::{Unquotable, quote};
+#[doc(hidden)]
+pub use remote::brief;
 pub use remote::{Error, Remote, RemoteExt};
 pub use sockets::{Socket, Sockets};
 pub use ssh::{Auth, Endpoint, HostKeys, Password, Ssh};

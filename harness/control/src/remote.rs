@@ -42,6 +42,11 @@ pub trait Remote: Send + Sync {
     fn apart(&self) -> Option<Arc<dyn Remote>> {
         None
     }
+    /// Returns itself, if its type offers more than this trait.
+    #[doc(hidden)]
+    fn as_any(&self) -> Option<&dyn std::any::Any> {
+        None
+    }
 }
 
 /// Functions that every [`Remote`] has.
@@ -68,7 +73,7 @@ pub trait RemoteExt: Remote {
 impl<R: Remote + ?Sized> RemoteExt for R {}
 
 /// Returns a command as one line for messages. Arguments that are long or have several lines become `…`.
-pub(crate) fn brief(argv: &[String]) -> String {
+pub fn brief(argv: &[String]) -> String {
     let word = |word: &String| match word.contains('\n') || word.len() > 200 {
         true => "…".to_owned(),
         false => word.clone(),

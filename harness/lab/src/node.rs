@@ -14,6 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use control::silence;
 use rustix::{
     fs::Mode,
     io::Errno,
@@ -93,6 +94,11 @@ fn start(dir: &Path, number: u8) -> Result<(), LabError> {
     sethostname(name.as_bytes()).map_err(LabError::io("naming", &name))?;
     // Run `ip` before the PID namespace is created. Otherwise, `ip` would become the first process of that namespace.
     ip(&network::interface(number))?;
+    let run = RunDir::new(dir.to_owned());
+    let disk = run.node(&run.charter()?.config, &name);
+    if disk.join("upper").join(silence::NOTE).exists() {
+        ip(&silence::rules())?;
+    }
     let mut first = ourselves(Path::new(SELF), MODE, Step::Run, dir);
     first.arg(number.to_string());
     let first = launch::leave(UnshareFlags::NEWPID)

@@ -33,6 +33,7 @@ mod regions;
 mod rolling_restart;
 mod shapes;
 mod shaping;
+pub(crate) mod silence;
 mod terminate;
 mod upgrade;
 mod wan;

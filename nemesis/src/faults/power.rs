@@ -162,6 +162,13 @@ impl Fault for Power {
     }
 }
 
+/// Makes a power cut run a line of the shell just before the power fails.
+pub(super) fn precede(apply: &mut Command, line: &str) {
+    if let Some(off) = apply.argv.last_mut() {
+        *off = format!("{line} && {off}");
+    }
+}
+
 /// Returns the undo of a power cut that also runs `restore` once the node is back, before it starts the process.
 pub(crate) fn restoring(undo: &Command, restore: &[Command]) -> Result<Command, Skip> {
     let mut undo = undo.clone();

@@ -13,7 +13,10 @@ use rand_pcg::Pcg64;
 use super::Injector;
 use crate::{
     Among, Facts, FaultSpec,
-    faults::grouped::{self, Planner},
+    faults::{
+        grouped::{self, Planner},
+        silence,
+    },
     plan::{Leaders, Plan, Skip, View},
     scope::Scopes,
 };
@@ -70,6 +73,7 @@ impl Injector {
         let busy = state.busy_for(spec.kind());
         let (apart, tight) = state.apart(&scopes.layout.quorums());
         let among = before.cloned().unwrap_or(Among { busy, apart, tight });
+        let silent = self.is_silent && silence::KINDS.contains(&spec.kind());
         let plan_among = |among: &Among| {
             let view = View {
                 fault,
@@ -87,13 +91,17 @@ impl Injector {
                 apart: &among.apart,
                 tight: among.tight,
             };
-            Planner {
+            let planner = Planner {
                 spec,
                 scopes: &scopes,
                 view: &view,
                 seed,
+            };
+            let (mut plan, chores) = planner.plan()?;
+            if silent {
+                silence::add(&mut plan, &view)?;
             }
-            .plan()
+            Ok((plan, chores))
         };
         let (mut plan, chores) = plan_among(&among).map_err(|Skip(why)| {
             match !among.is_none() && plan_among(&Among::default()).is_ok() {
@@ -116,9 +124,10 @@ impl Injector {
         let plan = Arc::new(plan);
         let facts = Facts {
             chores,
+            silent,
             ..Facts::foreseen(spec, seed, None)
         };
-        state.enter(fault, &plan, facts.trouble);
+        state.enter(fault, &plan, &facts);
         Ok((plan, among, facts))
     }
 

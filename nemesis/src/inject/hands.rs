@@ -11,7 +11,7 @@ use history::fault::TOLD;
 
 use crate::{
     facts::{Facts, TOOK},
-    plan::{Action, Ask, Probe},
+    plan::{Action, Ask, Probe, Role},
 };
 
 /// The pause before an undo is tried again.
@@ -20,6 +20,9 @@ const AGAIN: Duration = Duration::from_millis(250);
 const STARTS: u32 = 4;
 /// The minimum timeout of an undo. An undo gets this much time even if it starts just before the deadline for healing.
 const LEAST: Duration = Duration::from_millis(500);
+
+/// The wait for an answer from a lab's node that should be silent. One that is not answers within the call that connects.
+const IN_A_LAB: Duration = Duration::from_millis(50);
 
 /// The largest number of lines that a node may tell of one fault, and of characters in each.
 const LINES: usize = 500;
@@ -153,8 +156,11 @@ pub(super) fn ask(cluster: &Cluster, probe: &Probe, within: Duration) -> Answer 
         Ask::Connect { address, port } => match (address.as_str(), *port).to_socket_addrs() {
             Err(error) => Answer::Nothing(format!("{address}: {error}")),
             Ok(mut found) => Answer::Connected(found.any(|to| {
-                match TcpStream::connect_timeout(&to, Duration::from_secs(1) + cluster.slack() / 10)
-                {
+                let patience = match probe.role {
+                    Role::Effect => IN_A_LAB,
+                    _ => Duration::from_secs(1) + cluster.slack() / 10,
+                };
+                match TcpStream::connect_timeout(&to, patience) {
                     Ok(_) => true,
                     Err(error) => error.kind() == std::io::ErrorKind::ConnectionRefused,
                 }

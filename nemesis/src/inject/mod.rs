@@ -108,6 +108,8 @@ pub struct Injector {
     wires: Wires,
     /// See [`with_residents`](Self::with_residents).
     has_residents: bool,
+    /// See [`in_silence`](Self::in_silence).
+    is_silent: bool,
     /// The commands that mount the filesystems of each node again after a reboot.
     mounts: BTreeMap<String, Vec<Command>>,
 }
@@ -160,6 +162,7 @@ impl Injector {
             traps: Traps::default(),
             wires: Wires::default(),
             has_residents: false,
+            is_silent: false,
             mounts: BTreeMap::new(),
         }
     }
@@ -189,10 +192,17 @@ impl Injector {
         self
     }
 
-    /// Says whether residents run the commands, in a lab that ends with the run. The ledger then stays in memory, and since a resident
+    /// Says whether residents run the commands of episodes, in a lab that ends with the run. The ledger then stays in memory, and since a resident
     /// sees each process of a server stop or end, no probe looks at its port.
     pub fn with_residents(mut self, has: bool) -> Self {
         (self.has_residents, self.ledger.is_kept) = (has, !has);
+        self
+    }
+
+    /// Says whether a node sends nothing while it has no power. Only for the nodes of a lab.
+    #[doc(hidden)]
+    pub fn in_silence(mut self, is_silent: bool) -> Self {
+        self.is_silent = is_silent;
         self
     }
 

@@ -10,7 +10,7 @@ use std::{
 use history::fault::FaultId;
 
 use crate::{
-    Kind, Trouble,
+    Facts, Kind, Trouble,
     plan::{Plan, Probe, Role},
 };
 
@@ -31,6 +31,8 @@ struct Active {
     plan: Arc<Plan>,
     /// How the disk fails, if that is the fault.
     trouble: Option<Trouble>,
+    /// Whether its nodes send nothing.
+    is_silent: bool,
     /// Whether a thread is injecting or healing the fault now.
     worked_on: bool,
 }
@@ -116,12 +118,13 @@ impl State {
         self.active.contains_key(&fault)
     }
     /// Adds a fault that is about to be injected.
-    pub(super) fn enter(&mut self, fault: FaultId, plan: &Arc<Plan>, trouble: Option<Trouble>) {
+    pub(super) fn enter(&mut self, fault: FaultId, plan: &Arc<Plan>, facts: &Facts) {
         self.active.insert(
             fault,
             Active {
                 plan: Arc::clone(plan),
-                trouble,
+                trouble: facts.trouble,
+                is_silent: facts.silent,
                 worked_on: true,
             },
         );
@@ -200,8 +203,14 @@ impl Registry {
             .flat_map(|(_, active)| &active.plan.cuts)
             .map(|(a, b)| (a.as_str(), b.as_str()))
             .collect();
+        let is_silent = |node: &String| {
+            others().any(|(_, active)| active.is_silent && active.plan.nodes.contains(node))
+        };
         if let Some((from, to)) = &probe.link
-            && (cut.contains(&(from, to)) || cut.contains(&(to, from)))
+            && (cut.contains(&(from, to))
+                || cut.contains(&(to, from))
+                || is_silent(from)
+                || is_silent(to))
         {
             return true;
         }
@@ -226,7 +235,7 @@ impl Registry {
                 .cuts
                 .iter()
                 .filter(|(_, to)| to == node)
-                .all(|(from, to)| cut.contains(&(from, to)))
+                .all(|(from, to)| cut.contains(&(from, to)) || is_silent(from))
         {
             return true;
         }

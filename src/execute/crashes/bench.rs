@@ -15,7 +15,7 @@ use subject::exit::Failure;
 
 use super::Plan;
 use crate::{
-    execute::{heal::complaint, provision::Later, residents, start::HEALTHY},
+    execute::{heal::complaint, provision::Later, start::HEALTHY},
     process::current_exe::ourselves,
     recorded::logs,
 };
@@ -82,7 +82,7 @@ fn broken(error: io::Error) -> Failure {
 }
 
 impl Bench {
-    /// Starts the residents.
+    /// Tells the residents of their servers.
     pub(super) fn new(
         plan: &Plan<'_>,
         cluster: Cluster,
@@ -108,12 +108,8 @@ impl Bench {
                     system.name()
                 ))
             })?;
-            let stream =
-                residents::call(&cluster, node, &capabilities.helper[&node.name], "crashes");
             let (node, data) = (node.clone(), server.data.clone());
-            let link = stream
-                .and_then(|it| Link::new(it, server))
-                .map_err(broken)?;
+            let link = Link::through(&**cluster.remote(&node.name), server).map_err(broken)?;
             residents.push(Resident {
                 node,
                 link,

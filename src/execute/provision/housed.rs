@@ -93,7 +93,7 @@ pub(super) fn composed(
         *count = project.sizes()[2];
     }
     let (access, lab) = nodes(&config, ui, || Ok(()))?;
-    let all = access.connect()?;
+    let all = crate::execute::residents::connect(&access, &config)?;
     if is_in_doubt {
         project = by_answers(project, usual_port(entry, &config)?, &mut config, &all, ui)?;
     }

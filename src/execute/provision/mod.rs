@@ -22,6 +22,7 @@ use subject::{exit::Failure, passwords};
 
 use self::housed::{composed, contained, supervised};
 pub(crate) use self::later::Later;
+use super::residents;
 use crate::{
     cluster::{access::Access, namespaces::Space, needs, ownership},
     config::{At, Config, LabChoice, NodeSource, SeedChoice, read_adapter},
@@ -255,7 +256,7 @@ fn product(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provisi
         let cluster = Cluster::new(vec![here], Vec::new());
         Ok(anywhere.system().install(&cluster)?)
     })?;
-    let cluster = access.connect()?;
+    let cluster = residents::connect(&access, config)?;
     become_root(&cluster)?;
     have_tools(&cluster)?;
     let service = service(cluster.nodes().to_vec())?;
@@ -330,7 +331,7 @@ fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     launchable(&file, &[])?;
 
     let (access, lab) = nodes(config, ui, || Ok(()))?;
-    let cluster = access.connect()?;
+    let cluster = residents::connect(&access, config)?;
     become_root(&cluster)?;
     have_tools(&cluster)?;
     let system = launchable(&file, cluster.nodes())?;

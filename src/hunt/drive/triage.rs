@@ -101,7 +101,7 @@ impl Drive<'_> {
         let replay = Replay::of_recipe(
             bug.recipe.as_deref().unwrap_or_default(),
             &file,
-            &self.swarm.layers,
+            &self.swarm.common()?,
         )?;
         let (plan, mut tasks) = (
             Plan::again(&replay, format!("the file of the earlier bug {}", bug.id))?,

@@ -17,7 +17,7 @@ use subject::exit::Failure;
 pub(super) use self::crashes::Turn;
 use super::{
     deck::{Deck, name},
-    setup::Setup,
+    setup::{Progress, Setup},
     stress::{Manner, Stress},
 };
 use crate::{
@@ -50,6 +50,11 @@ const STRIKES: u64 = 30;
 const BLIND: f64 = 0.2;
 /// The share of episodes in which a follower falls behind, in [`Manner::Behind`].
 const LAG: f64 = 0.9;
+
+/// The setting that makes power losses silent.
+const SILENT: &str = "run.silent_power";
+/// The time to recover after a silent power loss. By default, a replica of MySQL, PostgreSQL or Redis gives up a silent peer after a minute.
+const HALF_OPEN: Duration = Duration::from_secs(90);
 
 const PADDINGS: &[(u64, f64)] = &[(0, 2.0), (200, 1.0), (1500, 2.0), (6000, 0.7)];
 
@@ -288,9 +293,18 @@ impl Swarm {
         })
     }
 
+    /// Returns what all runs of the hunt begin with: the user's settings, and residents if its labs are its own.
+    pub(super) fn common(&self) -> Result<Layers, Failure> {
+        let mut layers = self.layers.clone();
+        if self.config.has_own_lab() {
+            self.put(&mut layers, "run.residents", true)?;
+        }
+        Ok(layers)
+    }
+
     /// Returns the configuration of the cluster to survey: the largest that the target accepts.
     pub(super) fn to_survey(&self) -> Result<Layers, Failure> {
-        let mut layers = self.layers.clone();
+        let mut layers = self.common()?;
         if let Some(most) = self.most_nodes() {
             let mut counts = (1..=most).rev();
             let fits = counts.find(|n| self.abilities(&self.config, usize::from(*n)).is_ok());
@@ -387,7 +401,7 @@ impl Swarm {
         now: &Situation<'_>,
         turn: Option<Turn<'_>>,
     ) -> Result<Plan, Failure> {
-        let mut layers = self.layers.clone();
+        let mut layers = self.common()?;
         let (number, nodes, drawn) = self.setup(deck, turn, now)?;
         let setup = &self.setups[number];
         if self.most_nodes().is_some() {
@@ -448,6 +462,7 @@ impl Swarm {
                 .live(deck, now, (manner, setup, &stress), &mut layers)
                 .map(|()| None)?,
         };
+        self.power_loss(deck, (manner, setup), &mut layers)?;
         let config = Config::of(&layers)?;
         Ok(Plan {
             what: what(&config, nodes, manner, &config.faults.name()),
@@ -527,6 +542,40 @@ impl Swarm {
             Manner::Crashes | Manner::Story | Manner::Replication => {}
         }
         Ok(())
+    }
+
+    /// Makes the power losses of every other cluster silent. That takes no random choice, so a seed draws all else as without it.
+    fn power_loss(
+        &self,
+        deck: &mut Deck,
+        (manner, setup): (Manner, &Setup),
+        layers: &mut Layers,
+    ) -> Result<(), Failure> {
+        let config = layers.config()?;
+        let is_patient = match manner {
+            Manner::Crashes => return Ok(()),
+            // A story demands progress within its own times.
+            Manner::Story | Manner::Replication => false,
+            _ => true,
+        };
+        let notices = setup
+            .progress
+            .iter()
+            .flatten()
+            .any(|it| *it == Progress::Strands);
+        let loses_power = |it: &Kind| matches!(it, Kind::Power | Kind::LoseUnsynced);
+        if !config.has_own_lab()
+            || !self.is_free(SILENT)
+            || !config.faults.kinds().iter().any(loses_power)
+            || !notices && !(is_patient && self.is_free("run.settle"))
+            || deck.visit("power loss", "any").is_multiple_of(2)
+        {
+            return Ok(());
+        }
+        if !notices {
+            self.put(layers, "run.settle", Time(HALF_OPEN).to_string())?;
+        }
+        self.put(layers, SILENT, true)
     }
 
     /// Lets a single server meet every combination of the clients' options, if the setup has several.
@@ -795,6 +844,7 @@ fn what(config: &Config, nodes: usize, manner: Manner, faults: &str) -> String {
     parts.extend(config.pace().map(|pace| format!("pace {pace}")));
     let tiny = config.target.options.get("tiny");
     parts.extend(tiny.filter(|it| name(it) == "true").map(|_| "tiny".into()));
+    parts.extend(config.run.silent_power.then(|| "silent".to_owned()));
     parts.push(match manner {
         Manner::Search => format!("{faults} at moments"),
         Manner::Behind => format!("{faults} while a follower catches up"),
@@ -1006,6 +1056,8 @@ mod tests {
         assert!(values(|c| c.workload.0.to_owned()).len() >= 7);
         assert!(values(|c| c.faults.name()).contains("none"));
         assert_eq!(values(|c| c.run.synced_start.to_string()).len(), 2);
+        assert_eq!(values(|c| c.run.silent_power.to_string()).len(), 2);
+        assert!(configs.iter().all(|it| it.run.residents));
         let nodes = BTreeSet::from_iter(plans.iter().map(|plan| plan.nodes));
         assert_eq!(nodes, [1, 3].into());
     }

@@ -1,110 +1,84 @@
-//! The connection to a resident. Requests have numbers, so that a slow one delays no other.
+//! Reaches a node of a lab through its resident.
 
 use std::{
-    collections::BTreeMap,
+    any::Any,
     io,
-    net::{Shutdown, TcpStream},
+    net::{TcpListener, TcpStream},
     path::Path,
-    sync::{Arc, Mutex, PoisonError, mpsc},
+    sync::{Arc, Mutex},
     time::Duration,
 };
 
-use control::{Command, Daemon, Error, Node, Output, Remote, System};
+use control::{Command, Error, Node, Output, Remote, RemoteExt as _, System};
+use rustix::net::sockopt::{Timeout, set_socket_timeout};
 
 use super::{
-    Answer, Request,
-    daemon::{Deed, Place},
+    line::{Line, lock},
+    wire::{Ran, Request},
 };
-use crate::fuse::crashes::{receive, send};
 
 /// The time beyond its deadline for which the answer to a command is awaited.
 const GRACE: Duration = Duration::from_secs(5);
-
-/// Who waits for the answer to each request. It is `None` once the connection has ended.
-type Waiting = Mutex<Option<BTreeMap<u64, mpsc::Sender<Answer>>>>;
+/// Starts a resident that outlives its login. The first process of a lab's node is this program.
+const START: &str = r#"setsid /proc/1/exe node resident "$1" </dev/null >/dev/null 2>&1 &"#;
+/// The time in which a resident must have connected.
+const CONNECTS: Duration = Duration::from_secs(30);
 
 /// A node whose commands its resident runs.
 pub struct Resident {
-    /// The usual way to the node. It copies files, and takes over if the resident ends.
+    /// The usual way to the node. It copies files, and takes over while there is no resident.
     usual: Arc<dyn Remote>,
-    system: Arc<dyn System>,
-    /// The connection, and the number of its last request.
-    out: Mutex<(TcpStream, u64)>,
-    waiting: Arc<Waiting>,
+    line: Mutex<Arc<Line>>,
+    /// The address at which the node reaches this thread. Whoever starts the next resident holds it.
+    home: Option<Mutex<String>>,
+    is_hasty: bool,
+}
+
+/// Starts a resident, and returns its connection. Only the lab reaches the address `home`.
+fn call(usual: &dyn Remote, home: &str) -> io::Result<Arc<Line>> {
+    let listener = TcpListener::bind((home, 0))?;
+    set_socket_timeout(&listener, Timeout::Recv, Some(CONNECTS))?;
+    let start = Command::script(START, [listener.local_addr()?.to_string()]).root();
+    usual.run(&start).map_err(io::Error::other)?;
+    Line::new(listener.accept()?.0)
 }
 
 impl Resident {
     /// Takes the connection that `schism node resident ADDRESS` has opened.
     pub fn new(
-        mut stream: TcpStream,
+        stream: TcpStream,
         usual: Arc<dyn Remote>,
-        system: Arc<dyn System>,
+        _system: Arc<dyn System>,
     ) -> io::Result<Self> {
-        stream.set_nodelay(true)?;
-        stream.set_read_timeout(None)?;
-        stream.set_write_timeout(Some(GRACE))?;
-        let waiting = Arc::new(Waiting::new(Some(BTreeMap::new())));
-        let (out, shared) = (Mutex::new((stream.try_clone()?, 0)), Arc::clone(&waiting));
-        std::thread::Builder::new().spawn(move || {
-            let lock = || shared.lock().unwrap_or_else(PoisonError::into_inner);
-            while let Ok((number, answer)) = receive::<(u64, Answer)>(&mut stream) {
-                let asker = lock().as_mut().and_then(|all| all.remove(&number));
-                let _ = asker.map(|it| it.send(answer));
-            }
-            *lock() = None;
-        })?;
         Ok(Self {
             usual,
-            system,
-            out,
-            waiting,
+            line: Mutex::new(Line::new(stream)?),
+            home: None,
+            is_hasty: true,
         })
     }
 
-    /// Returns the request that does the work of a command, if that is one of the daemon's scripts.
-    fn deed(&self, command: &Command) -> Option<Request> {
-        let daemon = self.system.processes()?.as_daemon(self.node())?;
-        let scripts = [
-            (Deed::Look, Daemon::state as fn(&Daemon) -> Command),
-            (Deed::Kill, Daemon::kill),
-            (Deed::Start, Daemon::start),
-            (Deed::Pause, Daemon::pause),
-            (Deed::Resume, Daemon::resume),
-        ];
-        let (deed, _) = scripts
-            .into_iter()
-            .find(|(_, script)| script(&daemon).argv == command.argv)?;
-        let environment = daemon.environment_file();
-        let Daemon {
-            argv,
-            directory,
-            log,
-            pid_file,
-        } = daemon;
-        Some(Request::Daemon(
-            deed,
-            Place {
-                argv,
-                directory,
-                log,
-                pid_file,
-                environment,
-            },
-        ))
+    /// Starts the resident of a node, now and after each boot. It connects to the address `home`. If it `is_hasty`, the start of a
+    /// daemon succeeds without a look at whether that ends at once.
+    #[doc(hidden)]
+    pub fn start(usual: Arc<dyn Remote>, home: &str, is_hasty: bool) -> io::Result<Self> {
+        Ok(Self {
+            line: Mutex::new(call(&*usual, home)?),
+            usual,
+            home: Some(Mutex::new(home.to_owned())),
+            is_hasty,
+        })
     }
 
-    fn ask(&self, request: Request) -> Option<mpsc::Receiver<Answer>> {
-        let (stream, number) = &mut *self.out.lock().unwrap_or_else(PoisonError::into_inner);
-        let (tell, told) = mpsc::channel();
-        *number += 1;
-        self.waiting.lock().ok()?.as_mut()?.insert(*number, tell);
-        send(stream, &(*number, request)).ok().map(|()| told)
-    }
-}
-
-impl Drop for Resident {
-    fn drop(&mut self) {
-        let _ = self.out.get_mut().map(|it| it.0.shutdown(Shutdown::Both));
+    /// Returns the connection, unless the resident has ended and no other is there yet.
+    pub(crate) fn line(&self) -> Option<Arc<Line>> {
+        let living = || Some(Arc::clone(&lock(&self.line))).filter(|it| !it.has_ended());
+        living().or_else(|| {
+            let home = self.home.as_ref()?.try_lock().ok()?;
+            let line = living().or_else(|| call(&*self.usual, &home).ok())?;
+            *lock(&self.line) = Arc::clone(&line);
+            Some(line)
+        })
     }
 }
 
@@ -114,28 +88,35 @@ impl Remote for Resident {
     }
 
     fn exec(&self, command: &Command) -> Result<Output, Error> {
-        let (node, after) = (self.node().name.clone(), command.deadline);
-        let run = || Request::Run(command.argv.clone(), command.stdin.clone(), after);
-        let Some(told) = self.ask(self.deed(command).unwrap_or_else(run)) else {
+        let Some(line) = self.line() else {
             return self.usual.exec(command);
         };
-        let what = command.argv.first().cloned().unwrap_or_default();
-        match told.recv_timeout(after + GRACE) {
-            Ok(Ok((status, stdout, stderr))) => Ok(Output {
+        let (node, after) = (self.node().name.clone(), command.deadline);
+        let request = Request::Run {
+            argv: command.argv.clone(),
+            stdin: command.stdin.clone(),
+            deadline: after,
+            is_hasty: self.is_hasty,
+        };
+        let what = || control::brief(&command.argv);
+        match line.ask::<Ran>(&request, after + GRACE) {
+            Ok(Some((status, stdout, stderr))) => Ok(Output {
                 status,
-                stdout,
-                stderr,
+                stdout: stdout.0.to_vec(),
+                stderr: stderr.0.to_vec(),
             }),
-            Ok(Err(Some(reason))) => Err(Error::Io { node, what, reason }),
-            Ok(Err(None)) | Err(mpsc::RecvTimeoutError::Timeout) => Err(Error::Deadline {
+            Err(e) if e.kind() == io::ErrorKind::BrokenPipe && command.idempotent => {
+                self.usual.exec(command)
+            }
+            Err(e) if e.kind() != io::ErrorKind::TimedOut => Err(Error::Io {
                 node,
-                command: what,
+                what: what(),
+                reason: e.to_string(),
+            }),
+            Ok(None) | Err(_) => Err(Error::Deadline {
+                node,
+                command: what(),
                 after,
-            }),
-            Err(_) => Err(Error::Io {
-                node,
-                what,
-                reason: "the resident has ended".to_owned(),
             }),
         }
     }
@@ -146,5 +127,9 @@ impl Remote for Resident {
 
     fn download(&self, from: &str, to: &Path, limit: u64) -> Result<u64, Error> {
         self.usual.download(from, to, limit)
+    }
+
+    fn as_any(&self) -> Option<&dyn Any> {
+        Some(self)
     }
 }

@@ -1,19 +1,27 @@
-//! Talks to the resident of a node. Each request and each answer is its length, followed by its bytes in the format of postcard.
+//! Gives orders about crash states to the resident of a node.
 
 use std::{
-    io::{self, Read as _, Write as _},
+    io,
     net::TcpStream,
     sync::Arc,
     time::{Duration, Instant},
 };
 
+use control::Remote;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::{
     trace::{Trace, instant},
     tree::{Id, Tree},
 };
-use crate::fuse::image::Change;
+use crate::{
+    Resident,
+    fuse::image::Change,
+    resident::{
+        line::Line,
+        wire::{Bytes, Request},
+    },
+};
 
 /// The longest wait for an answer.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -85,7 +93,7 @@ pub enum Life {
 }
 
 #[derive(Serialize, Deserialize)]
-pub(super) enum Request {
+pub(crate) enum Order {
     Serve(Server),
     Fill(Vec<Filling>, Option<Duration>),
     Rewind,
@@ -99,93 +107,81 @@ pub(super) enum Request {
     Deaths,
 }
 
-#[derive(Serialize, Deserialize)]
-pub(super) struct Archive(#[serde(with = "super::bytes")] pub(super) Arc<[u8]>);
-
-pub(crate) fn send(stream: &mut TcpStream, value: &impl Serialize) -> io::Result<()> {
-    let mut frame = postcard::to_extend(value, vec![0; 8]).map_err(io::Error::other)?;
-    let length = frame.len() as u64 - 8;
-    frame[..8].copy_from_slice(&length.to_le_bytes());
-    stream.write_all(&frame)
-}
-
-pub(crate) fn receive<T: DeserializeOwned>(stream: &mut TcpStream) -> io::Result<T> {
-    let (mut length, mut bytes) = ([0; 8], Vec::new());
-    stream.read_exact(&mut length)?;
-    stream
-        .take(u64::from_le_bytes(length))
-        .read_to_end(&mut bytes)?;
-    postcard::from_bytes(&bytes).map_err(io::Error::other)
-}
-
-/// The connection to a resident. When it is dropped, the resident kills its server and ends.
+/// The connection to a resident. When nothing else uses that, the resident kills its server and ends with it.
 #[derive(Debug)]
-pub struct Link(TcpStream);
+pub struct Link(Arc<Line>);
 
 impl Link {
-    /// Takes the connection that `schism node crashes ADDRESS` has opened.
+    /// Takes the connection that `schism node resident ADDRESS` has opened.
     pub fn new(stream: TcpStream, server: Server) -> io::Result<Self> {
-        stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(PATIENCE))?;
-        stream.set_write_timeout(Some(PATIENCE))?;
-        let mut link = Self(stream);
-        link.ask::<()>(&Request::Serve(server)).map(|()| link)
+        Self(Line::new(stream)?).serving(server)
     }
 
-    fn ask<T: DeserializeOwned>(&mut self, request: &Request) -> io::Result<T> {
-        send(&mut self.0, request)?;
-        receive::<Result<T, String>>(&mut self.0)?.map_err(io::Error::other)
+    /// Shares the connection of a [`Resident`].
+    #[doc(hidden)]
+    pub fn through(remote: &dyn Remote, server: Server) -> io::Result<Self> {
+        let resident = remote.as_any().and_then(|it| it.downcast_ref());
+        let line = resident.and_then(Resident::line);
+        Self(line.ok_or_else(|| io::Error::other("the node has no resident"))?).serving(server)
+    }
+
+    fn serving(self, server: Server) -> io::Result<Self> {
+        self.ask::<()>(Order::Serve(server)).map(|()| self)
+    }
+
+    fn ask<T: DeserializeOwned>(&self, order: Order) -> io::Result<T> {
+        self.0.ask(&Request::Crashes(order), PATIENCE)
     }
 
     /// Kills the server, and replaces its data directories. With `record`, the simulated disk is mounted over them, and keeps unsynced
     /// writes for so long.
     pub fn fill(&mut self, fillings: Vec<Filling>, record: Option<Duration>) -> io::Result<()> {
-        self.ask(&Request::Fill(fillings, record))
+        self.ask(Order::Fill(fillings, record))
     }
 
     /// Kills the server, and makes all files besides its data directories and its logs what they were at the first such call.
     pub fn rewind(&mut self) -> io::Result<()> {
-        self.ask(&Request::Rewind)
+        self.ask(Order::Rewind)
     }
 
     /// Starts the server.
     pub fn start(&mut self) -> io::Result<()> {
-        self.ask(&Request::Start)
+        self.ask(Order::Start)
     }
 
     /// Waits until the server listens or has ended, but no longer than `within`. Without a time, only looks whether it has ended.
     pub fn life(&mut self, within: Duration) -> io::Result<Life> {
-        self.ask(&Request::Await(within))
+        self.ask(Order::Await(within))
     }
 
     /// Returns whether any process of the node may have crashed since the last filling.
     pub fn has_deaths(&mut self) -> io::Result<bool> {
-        self.ask(&Request::Deaths)
+        self.ask(Order::Deaths)
     }
 
     /// Returns the time at which the server was started, by whomever.
     pub fn began(&mut self) -> io::Result<Instant> {
-        self.ask(&Request::Began).map(instant)
+        self.ask(Order::Began).map(instant)
     }
 
     /// Kills all processes of the node but its sshd, and waits until they are gone.
     pub fn kill(&mut self) -> io::Result<()> {
-        self.ask(&Request::Kill)
+        self.ask(Order::Kill)
     }
 
     /// Makes all that was recorded so far durable.
     pub fn write_back(&mut self) -> io::Result<()> {
-        self.ask(&Request::WriteBack)
+        self.ask(Order::WriteBack)
     }
 
     /// Takes the trace of each data directory.
     pub fn traces(&mut self) -> io::Result<Vec<Trace>> {
-        self.ask(&Request::Traces)
+        self.ask(Order::Traces)
     }
 
     /// Returns a tar archive of each data directory, with at most so many bytes of files.
     pub fn pack(&mut self, most: u64) -> io::Result<Vec<Vec<u8>>> {
-        let all: Vec<Archive> = self.ask(&Request::Pack(most))?;
+        let all: Vec<Bytes> = self.ask(Order::Pack(most))?;
         Ok(all.iter().map(|archive| archive.0.to_vec()).collect())
     }
 }

@@ -8,7 +8,7 @@ use std::{
 };
 
 use super::{
-    Filling, Recording, State, Trace, Ways, instant, resident,
+    Filling, Recording, State, Trace, Ways, instant, keeper,
     trace::{Deed, Waiting},
     tree::{Attributes, Id, Kind, Naming, TOP},
 };
@@ -139,7 +139,7 @@ fn listing(top: &Path) -> BTreeMap<String, (u32, Vec<u8>)> {
 
 fn built(filling: &Filling) -> BTreeMap<String, (u32, Vec<u8>)> {
     let dir = tempfile::tempdir().unwrap();
-    resident::fill(dir.path(), filling, None).unwrap();
+    keeper::fill(dir.path(), filling, None).unwrap();
     listing(dir.path())
 }
 
@@ -258,7 +258,7 @@ fn all_nodes_are_cut_at_one_instant() {
 fn the_last_state_of_a_recording_is_the_real_directory() {
     let dir = tempfile::tempdir().unwrap();
     let (top, from) = (dir.path(), Instant::now());
-    let disk = resident::fill(top, &Filling::default(), Some(Duration::from_secs(30)))
+    let disk = keeper::fill(top, &Filling::default(), Some(Duration::from_secs(30)))
         .unwrap()
         .unwrap();
     fs::create_dir_all(top.join("a/b")).unwrap();

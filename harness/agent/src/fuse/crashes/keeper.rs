@@ -1,17 +1,12 @@
-//! `schism node crashes ADDRESS`: a process that stays on a node of a lab, and does what [`Link`](super::Link) asks. It saves the login and the
-//! shell scripts of each step, which take longer than many servers need to start.
+//! The part of a node's resident that does what [`Link`](super::Link) asks: it fills the data directories, and starts the server on them.
 
 use std::{
-    ffi::{CString, OsString},
+    ffi::CString,
     fs::{self, DirBuilder, File},
     io,
     net::TcpStream,
-    os::unix::{
-        fs::{DirBuilderExt as _, MetadataExt as _},
-        process::CommandExt as _,
-    },
+    os::unix::fs::{DirBuilderExt as _, MetadataExt as _},
     path::Path,
-    process::{Command, ExitCode},
     sync::{Arc, mpsc},
     time::{Duration, Instant},
 };
@@ -24,21 +19,23 @@ use rustix::{
 };
 
 use super::{
-    link::{Archive, Filling, Life, Request, Server, receive, send},
+    link::{Filling, Life, Order, Server},
     recorder::Recorder,
     surroundings::Surroundings,
     trace::{Trace, read},
     tree::key,
 };
 use crate::{
-    answer::{Failure, answer},
     fuse::{
         daemon::mount_over,
         file::apply,
         remains::pack,
         state::{State, Terms},
     },
-    resident::daemon,
+    resident::{
+        daemon,
+        wire::{Bytes, answer},
+    },
 };
 
 /// The shortest and the longest pause between two attempts to connect to a server that starts.
@@ -49,7 +46,7 @@ const TICK: u64 = 10_000_000;
 const ARCHIVE: &str = "/run/schism-crashes.tar";
 
 #[derive(Default)]
-struct Resident {
+pub(crate) struct Keeper {
     server: Server,
     /// Whether the data directories have their own tmpfs.
     has_disks: bool,
@@ -61,67 +58,44 @@ struct Resident {
     surroundings: Option<Surroundings>,
 }
 
-/// Runs `schism node crashes`.
-pub(crate) fn main(args: &[OsString]) -> ExitCode {
-    // It kills whatever runs here.
-    let served = crate::power::check().and_then(|()| match args {
-        [address] => serve(&address.to_string_lossy()).map_err(|e| Failure(e.to_string())),
-        _ => Err(Failure("usage: schism node crashes ADDRESS".into())),
-    });
-    answer(served.map(|()| "done".into()))
-}
-
-fn serve(address: &str) -> io::Result<()> {
-    let maximum = getrlimit(Resource::Nofile).maximum;
-    // The filesystem holds each file open. If the limit stays, only a large directory fails.
-    let _ = setrlimit(
-        Resource::Nofile,
-        Rlimit {
-            current: maximum,
-            maximum,
-        },
-    );
-    // The filesystem must create files with the modes that it is told.
-    umask(Mode::empty());
-    let mut stream = TcpStream::connect(address)?;
-    stream.set_nodelay(true)?;
-    let mut resident = Resident::default();
-    while let Ok(request) = receive(&mut stream) {
-        if resident.answer(request, &mut stream).is_err() {
-            break;
+impl Keeper {
+    /// Returns the bytes of the answer.
+    pub(crate) fn carry_out(&mut self, order: Order) -> Vec<u8> {
+        match order {
+            Order::Serve(server) => {
+                self.serve(server);
+                answer(Ok(()))
+            }
+            Order::Fill(fillings, record) => answer(self.fill(&fillings, record)),
+            Order::Rewind => answer(self.rewind()),
+            Order::Start => answer(self.start()),
+            Order::Await(within) => answer(Ok(self.life(within))),
+            Order::Began => answer(self.began()),
+            Order::Deaths => answer(Ok(control::exits::any_here())),
+            Order::Kill => answer(self.kill()),
+            Order::WriteBack => answer(self.mounts.iter().try_for_each(|it| it.write_all_back())),
+            Order::Traces => answer(self.traces()),
+            Order::Pack(most) => answer(self.pack(most)),
         }
     }
-    resident.kill()?;
-    resident.unmount()
-}
 
-impl Resident {
-    fn answer(&mut self, request: Request, stream: &mut TcpStream) -> io::Result<()> {
-        fn reply(
-            stream: &mut TcpStream,
-            result: io::Result<impl serde::Serialize>,
-        ) -> io::Result<()> {
-            send(stream, &result.map_err(|e| e.to_string()))
+    /// Kills the server and unmounts its disks, if it has one.
+    pub(crate) fn leave(&mut self) -> io::Result<()> {
+        if self.server.argv.is_empty() {
+            return Ok(());
         }
-        match request {
-            Request::Serve(server) => {
-                self.server = server;
-                reply(stream, Ok(()))
-            }
-            Request::Fill(fillings, record) => reply(stream, self.fill(&fillings, record)),
-            Request::Rewind => reply(stream, self.rewind()),
-            Request::Start => reply(stream, self.start()),
-            Request::Await(within) => reply(stream, Ok(self.life(within))),
-            Request::Began => reply(stream, self.began()),
-            Request::Deaths => reply(stream, Ok(control::exits::any_here())),
-            Request::Kill => reply(stream, self.kill()),
-            Request::WriteBack => reply(
-                stream,
-                self.mounts.iter().try_for_each(|it| it.write_all_back()),
-            ),
-            Request::Traces => reply(stream, self.traces()),
-            Request::Pack(most) => reply(stream, self.pack(most)),
-        }
+        self.kill()?;
+        self.unmount()
+    }
+
+    fn serve(&mut self, server: Server) {
+        let maximum = getrlimit(Resource::Nofile).maximum;
+        let current = maximum;
+        // The filesystem holds each file open. If the limit stays, only a large directory fails.
+        let _ = setrlimit(Resource::Nofile, Rlimit { current, maximum });
+        // The filesystem must create files with the modes that it is told.
+        umask(Mode::empty());
+        self.server = server;
     }
 
     fn unmount(&mut self) -> io::Result<()> {
@@ -180,31 +154,26 @@ impl Resident {
         (each.collect::<Option<_>>()).ok_or_else(|| io::Error::other("the recording has a gap"))
     }
 
-    fn pack(&self, most: u64) -> io::Result<Vec<Archive>> {
+    fn pack(&self, most: u64) -> io::Result<Vec<Bytes>> {
         let one = |dir: &String| {
             pack(dir.as_ref(), ARCHIVE.as_ref(), most)?;
             let bytes = fs::read(ARCHIVE)?;
-            fs::remove_file(ARCHIVE).map(|()| Archive(bytes.into()))
+            fs::remove_file(ARCHIVE).map(|()| Bytes(bytes.into()))
         };
         self.server.data.iter().map(one).collect()
     }
 
-    /// Starts the server, and keeps its log and its pid file as the scripts of `control::Daemon` do.
     fn start(&mut self) -> io::Result<()> {
-        let Server {
-            argv,
-            directory,
-            log,
-            pid_file,
-            ..
-        } = &self.server;
-        let (program, args) = argv.split_first().ok_or(io::ErrorKind::InvalidInput)?;
-        let mut command = Command::new(program);
-        command.args(args).current_dir(directory).process_group(0);
-        umask(Mode::from_raw_mode(0o022));
-        let told = daemon::spawn(&mut command, program, log, pid_file);
-        umask(Mode::empty());
-        (self.started, self.ending) = (Some((Instant::now(), told?)), None);
+        let own = self.server.clone();
+        let started = daemon::start(&control::Daemon {
+            argv: own.argv,
+            directory: own.directory,
+            log: own.log,
+            pid_file: own.pid_file,
+        })?;
+        if let Some(told) = started {
+            (self.started, self.ending) = (Some((Instant::now(), told)), None);
+        }
         Ok(())
     }
 
@@ -251,7 +220,8 @@ impl Resident {
                 && name.is_ok_and(|it| !it.starts_with("sshd"))
         });
         (self.started, self.ending) = (None, None);
-        daemon::end(&others?, &self.server.pid_file)
+        daemon::end(&others?, true)?;
+        daemon::forget(&self.server.pid_file)
     }
 }
 
