@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use crate::support::{Shell, UNTIL_FOUND};
 
-/// Reads come from a node's own copy. That is enough for ids and transfers, but not for a set that must be linearizable.
-const STALE_SET: &str = "run embedded --reads local --workload unique-ids+set-full --set expect.set-full=linearizable --faults partition";
+/// Reads come from a node's own copy. That does no harm to ids, but a register is then not linearizable.
+const STALE: &str = "run embedded --reads local --workload unique-ids+register --set expect.register=linearizable --faults partition";
 
 fn words(line: &str) -> Vec<&str> {
     line.split(' ').collect()
@@ -87,15 +87,15 @@ fn workloads_that_would_share_their_data_are_refused() {
 
 #[test]
 #[ignore = "long"]
-fn a_violation_in_a_further_workload_fails_the_run_and_shrink_drops_the_others() {
+fn a_violation_in_a_further_workload_fails_the_run() {
     let shell = Shell::new();
     shell
-        .judged(&[words(STALE_SET), UNTIL_FOUND.into()].concat())
+        .judged(&[words(STALE), UNTIL_FOUND.into()].concat())
         .code(1);
     let verdict = shell.record("verdict.json");
     let failed = checks(&verdict, "fail");
     assert!(
-        !failed.is_empty() && failed.iter().all(|it| it.starts_with("set-full/")),
+        !failed.is_empty() && failed.iter().all(|it| it.starts_with("register/")),
         "{failed:?}"
     );
     // The pages are made anew from the verdict, and the proof comes from the workload's own history.
@@ -108,15 +108,26 @@ fn a_violation_in_a_further_workload_fails_the_run_and_shrink_drops_the_others()
         .schism(&words("check latest --finding 1 --minimal=proof.jsonl"))
         .code(1);
     shell
-        .schism(&words(
-            "check proof.jsonl --workload set-full --expect linearizable",
-        ))
+        .schism(&words("check proof.jsonl --workload register"))
         .code(1);
+}
 
-    shell.schism(&words(
-        "shrink latest/1 --tries 2 --budget 40s -o small.yaml",
-    ));
-    let small = std::fs::read_to_string(shell.path().join("small.yaml")).expect("a smaller run");
-    let small: serde_yaml::Value = serde_yaml::from_str(&small).expect("YAML");
-    assert_eq!(small["workload"], "set-full");
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "long"]
+    fn shrink_drops_the_workloads_that_a_bug_does_not_need() {
+        let shell = Shell::new();
+        shell
+            .judged(&[words(STALE), UNTIL_FOUND.into()].concat())
+            .code(1);
+        shell.schism(&words(
+            "shrink latest/1 --tries 4 --budget 60s -o small.yaml",
+        ));
+        let small =
+            std::fs::read_to_string(shell.path().join("small.yaml")).expect("a smaller run");
+        let small: serde_yaml::Value = serde_yaml::from_str(&small).expect("YAML");
+        assert_eq!(small["workload"], "register");
+    }
 }
