@@ -32,6 +32,7 @@ run:
   silent_power: false    # in a lab, a node without power sends nothing, and leaves half-open connections; otherwise they are closed
   residents: false       # in the run's own lab, a process on each node runs the commands in place of SSH, as in hunts, episodes and crash states
   optional_steps: false  # a written step that does not happen, such as an election, is only listed, and the run can pass
+  audit: false           # before the final reads, restart all nodes, let each lead, and compare their data and catalogues
 
 cases: []                # [{ workload: register, faults: [none, partition+kill], seeds: 3 }]: if any cases are listed, they run instead of the single workload and faults above
 repeat: 1                # how many times to run each case, each time with a different seed

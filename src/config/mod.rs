@@ -390,6 +390,8 @@ pub(crate) struct RunConfig {
     pub(crate) residents: bool,
     /// Whether written steps that do not happen are only listed.
     pub(crate) optional_steps: bool,
+    /// Whether the run ends with an audit.
+    pub(crate) audit: bool,
 }
 
 /// The configuration file that is used if none is named.
@@ -590,7 +592,7 @@ mod tests {
         assert_eq!(
             complaint("version: 1\nrun:\n  tyme: 5s\n"),
             "DIR/x.yaml:3:3: run: unknown key `tyme`; did you mean `time`?\n\n  3 |   tyme: 5s\n    |   ^\n\n\
-             keys here: time, concurrency, rate, reads, op_timeout, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns, availability, long_after, filesystem, write_back, synced_start, silent_power, residents, optional_steps"
+             keys here: time, concurrency, rate, reads, op_timeout, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns, availability, long_after, filesystem, write_back, synced_start, silent_power, residents, optional_steps, audit"
         );
     }
 

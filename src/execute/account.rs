@@ -14,12 +14,13 @@ use runner::store::RunDir;
 use subject::{
     account::{DURABILITY, HISTORY, LOGS, REPLICAS},
     exit::Failure,
+    health::{Audit, Health, missed_by},
     record::Record,
 };
 
 use super::stage::Stage;
 use crate::{
-    config::{Config, Layers, Schedule},
+    config::{Config, Layers, Origin, Schedule},
     registry,
 };
 
@@ -31,6 +32,11 @@ pub(crate) fn asked(config: &Config, layers: &Layers) -> Account {
     let mut account = Account::default();
     for name in config.all_workloads() {
         account.ask(Sort::Workload, name, true);
+    }
+    if config.run.audit {
+        // The process of a hunt's run has only the names of the origins.
+        let is_drawn = layers.origin("run.audit").to_string() == Origin::HUNT.to_string();
+        account.ask(Sort::Check, Audit::NAME, !is_drawn);
     }
     let is_named = layers.is_chosen("faults");
     let Some(steps) = steps(config) else {
@@ -101,11 +107,19 @@ pub(super) fn enter_checks(
     }
 }
 
-/// Closes the steps and faults of a live run.
+/// Closes the steps, faults and audits of a live run.
 pub(super) fn close(stage: &Stage, mut account: Account) -> Result<(), Failure> {
     let dir = &stage.watch.dir;
+    let mut faults = Record::read(dir.path())?.faults;
+    faults.retain(|it| !Audit::has_injected(it.id));
+    let health = Health::read(dir.path())?;
+    if let Some(last) = health.audits().last() {
+        let (state, why) = missed_by(health.audits())
+            .map_or((State::Done, last.words()), |why| (State::Missed, why));
+        account.report(Sort::Check, Audit::NAME, state, why);
+    }
     let happened = Happened {
-        faults: &Record::read(dir.path())?.faults,
+        faults: &faults,
         attempts: stage.injector.attempts(),
         step: &|at| stage.progress.get()?.get(at),
     };
@@ -118,6 +132,14 @@ pub(super) fn close(stage: &Stage, mut account: Account) -> Result<(), Failure> 
 
 /// Closes the faults of a run of crash states. Its check `states` says whether any state was tried.
 pub(super) fn close_states(account: &mut Account, config: &Config, nodes: usize) {
+    if config.run.audit {
+        account.report(
+            Sort::Check,
+            Audit::NAME,
+            State::Untried,
+            "crash states have no live cluster",
+        );
+    }
     for (name, aim) in config.faults.0.iter().flat_map(|it| aimed(&it.fault)) {
         let (state, why) = match nodes == 1 || aim.is_none_or(|it| it == "all") {
             true => (State::Done, "the crash states are built with it"),

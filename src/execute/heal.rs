@@ -83,7 +83,10 @@ pub(super) struct Recovering {
 
 impl Recovering {
     /// Runs work that blocks.
-    async fn aside<T: Send + 'static>(&self, work: impl FnOnce(&Self) -> T + Send + 'static) -> T {
+    pub(super) async fn aside<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Self) -> T + Send + 'static,
+    ) -> T {
         let this = self.clone();
         blocking(move || work(&this)).await
     }
@@ -91,6 +94,14 @@ impl Recovering {
     /// Waits until the system passes its health check, and records the result.
     pub(super) async fn serves(&self) -> Recovered {
         self.aside(Self::recover).await
+    }
+
+    /// Waits like [`serves`](Self::serves), and remembers which processes had ended before.
+    pub(super) async fn serves_again(&self, recovered: &mut Recovered) {
+        let mut ended = std::mem::take(&mut recovered.ended);
+        *recovered = self.serves().await;
+        ended.retain(|node| !recovered.ended.contains(node));
+        recovered.ended.extend(ended);
     }
 
     /// Lets the clients go on until a write succeeds, unless one has that began after `calm` and after the last start of a process.
@@ -143,10 +154,7 @@ impl Recovering {
             let help = move |this: &Self| this.help(&answers);
             let may_help = is_whole && helps < HELPS && clients.wrote() < Some(since);
             if may_help && !self.stop.is_stopped() && self.aside(help).await {
-                let mut ended = std::mem::take(&mut recovered.ended);
-                *recovered = self.serves().await;
-                ended.retain(|node| !recovered.ended.contains(node));
-                recovered.ended.extend(ended);
+                self.serves_again(recovered).await;
                 (from, rounds, helps) = (watch.clock.now(), 0, helps + 1);
                 since = from;
             }

@@ -15,6 +15,7 @@
 //! verdict is written last, and a failure to write a report such as `report.html` does not change it.
 
 pub(crate) mod account;
+mod audit;
 pub(crate) mod audition;
 #[cfg(feature = "agent")]
 mod crashes;

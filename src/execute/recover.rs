@@ -1,5 +1,5 @@
-//! The end of every schedule with a live cluster: heals all faults, demands that the system serves and takes a write, and makes the
-//! final reads.
+//! The end of every schedule with a live cluster: heals all faults, demands that the system serves and takes a write, audits it
+//! if that is asked for, and makes the final reads.
 
 use std::{sync::Arc, time::Duration};
 
@@ -13,7 +13,8 @@ use subject::{
 };
 
 use super::{
-    heal::{Recovering, heal},
+    audit,
+    heal::{Recovered, Recovering, heal},
     refusal,
     stage::{Played, SLACK, Stage, window},
     watch::Watch,
@@ -48,9 +49,9 @@ pub(super) async fn recover(
     let mut failure = played.worked.err();
     watch.ui.phase("heal", Duration::ZERO);
     let from = watch.clock.now();
-    let still_active = heal(&stage.injector).await;
+    let mut still_active = heal(&stage.injector).await;
     let unhealed = !still_active.is_empty();
-    let recovering = Recovering {
+    let mut recovering = Recovering {
         watch: watch.clone(),
         injector: Arc::clone(&stage.injector),
         settle: stage.settle,
@@ -80,18 +81,41 @@ pub(super) async fn recover(
             .err()
             .map(Into::into);
     }
-    let until = watch.clock.now();
+    // Only a cluster that has passed its health check and taken a write can still hide a node that refuses.
+    let seems_well =
+        |it: &Recovered| it.is_whole() && watch.so_far(|it| it.is_stuck()) == Some(false);
+    if stage.config.run.audit {
+        let hindrance = match () {
+            () if unhealed => Some("a fault was in force"),
+            () if failure.is_some() || played.is_silent => {
+                Some("the workload had ended with an error")
+            }
+            () => (!seems_well(&recovered)).then_some("the cluster did not recover"),
+        };
+        let audited = audit::last(
+            stage,
+            (&mut recovering, &mut recovered),
+            &mut *clients,
+            hindrance,
+        );
+        failure = failure.or(audited.await.err());
+        if hindrance.is_none() {
+            still_active = heal(&recovering.injector).await;
+            recovering.blame &= still_active.is_empty();
+        }
+    }
+    let (until, unhealed) = (watch.clock.now(), !still_active.is_empty());
     let mut phases = Phases {
         workload,
         heal: Some(Window { from, until }),
         final_reads: None,
     };
-    // Only a cluster that has passed its health check and taken a write can still hide a node that refuses.
-    let seems_well = recovered.is_whole() && watch.so_far(|it| it.is_stuck()) == Some(false);
+    let seems_well = seems_well(&recovered);
     failure = failure.or(recovered.failure);
     if !stop.is_stopped() && !played.is_silent && !recovered.lost && failure.is_none() {
+        let injector = Arc::clone(&recovering.injector);
         let reading = read(stage, (recovering, seems_well), &mut *clients);
-        match watch.during(&stage.injector, reading).await {
+        match watch.during(&injector, reading).await {
             Ok(read) => phases.final_reads = Some(read),
             Err(e) => failure = Some(e),
         }

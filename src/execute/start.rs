@@ -38,6 +38,14 @@ const HEALING: Duration = Duration::from_secs(30);
 /// Starts the system, runs the workload, and always stops the system again.
 pub(super) fn serve(mut ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let (cluster, system) = (ready.cluster.clone(), Arc::clone(ready.service.system()));
+    let obstacle = || super::audit::obstacle(&ready.config, &cluster, &*system);
+    if let Some(why) = ready.config.run.audit.then(obstacle).flatten() {
+        return Err(Failure::usage(format!(
+            "run.audit is not possible here: {why}"
+        )));
+    }
+    let is_lab = ready.config.cluster.lab.is_some() && ready.config.cluster.supervised.is_none();
+    let data = system.data_files().filter(|_| is_lab);
     let spec = ready.config.schedule.live().cloned().unwrap_or_default();
     let asked = (&spec, &ready.config.faults);
     let sight = Sight::find(
@@ -74,9 +82,9 @@ pub(super) fn serve(mut ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure
         }
     }
     if let Ok(Concluded { report, .. }) = &concluded
-        && let Err(e) = remains::collect(&disks, &cluster, report, &dir)
+        && let Err(e) = remains::collect((&disks, data), &cluster, report, &dir)
     {
-        ui.note(&format!("could not keep the damaged data: {e}"));
+        ui.note(&format!("could not keep all data directories: {e}"));
     }
     if concluded.as_ref().is_err_and(|e| e.exit == Exit::Bug) {
         heal_after_a_bug(&ledger, &cluster, ui);

@@ -10,17 +10,18 @@ use std::{
     time::{Duration, Instant},
 };
 
-use control::{Cluster, Node, RemoteExt, System};
+use control::{Cluster, Digest, Node, RemoteExt, System};
 use history::fault::{FaultEvent, FaultStep};
 use nemesis::{
-    Capabilities, Circumstance, DeadMan, Injector, Kind, Ledger, Life, ProcessExit, Sighting,
+    Capabilities, Circumstance, DeadMan, Injector, Kind, Ledger, Life, OnStep, ProcessExit,
+    Sighting,
 };
 use runner::{RunClock, StopToken, blocking, store::RunDir};
 use subject::{
     exit::Failure,
     health,
     health::{Digests, Ended, Entry, Excuses, FaultExcuses, HEALTH, Health, LastWords, Remark},
-    record::{LEDGER, Record},
+    record::{FAULTS, LEDGER, Record},
 };
 
 use super::{deaths::Deaths, log_marks::Marks, overload::Waits, patience::PATIENCE};
@@ -36,6 +37,8 @@ const AGAIN: Duration = Duration::from_millis(250);
 const GLANCE: Duration = Duration::from_millis(600);
 /// How often in a row digests must differ to count as different, or cover only some nodes to count as complete.
 const ROUNDS: u32 = 3;
+/// The reason why nothing was compared if no difference has stayed.
+const CHANGING: &str = "the digests kept changing";
 
 /// The recorder of a run's `health.jsonl`.
 #[derive(Clone)]
@@ -99,15 +102,36 @@ impl Watch {
 
     /// Returns an injector that only looks at processes and starts them. Its ledger in `folder` stays empty.
     pub(super) fn without_faults(&self, folder: &Path) -> Result<Injector, Failure> {
+        self.injector(folder, DeadMan::none(), Arc::new(|_: &FaultEvent| {}))
+    }
+
+    /// Returns an injector for faults that need no tools, such as a kill. They join the run's record and its ledger.
+    pub(super) fn with_plain_faults(&self, deadman: DeadMan) -> Result<Injector, Failure> {
+        let watch = self.clone();
+        let on_step = move |event: &FaultEvent| {
+            if let Err(e) = watch.dir.append_json(FAULTS, event) {
+                let _ = watch.unrecorded.set(e.to_string());
+            }
+            watch.ui.fault(event, false);
+        };
+        self.injector(self.dir.path(), deadman, Arc::new(on_step))
+    }
+
+    fn injector(
+        &self,
+        folder: &Path,
+        deadman: DeadMan,
+        on_step: OnStep,
+    ) -> Result<Injector, Failure> {
         let (ledger, clock) = (Ledger::open(&folder.join(LEDGER)), self.clock);
         let injector = Injector::new(
             self.cluster.clone(),
             Arc::clone(&self.system),
             Capabilities::default(),
             ledger.map_err(|e| Failure::infrastructure(e.to_string()))?,
-            DeadMan::none(),
+            deadman,
             Arc::new(move || clock.now()),
-            Arc::new(|_: &FaultEvent| {}),
+            on_step,
         );
         Ok(self.listen(injector, None))
     }
@@ -258,11 +282,76 @@ impl Watch {
 
     /// Asks the nodes for digests until they are at the same position or `within` has passed, and returns the last answer. A
     /// difference counts only if it stays. A node that lags gets as long as one that does not serve, if it is to `blame`.
-    fn digests(&self, within: Duration, blame: bool, stop: &StopToken) -> Option<Digests> {
-        let nodes = self.cluster.nodes();
-        let replicas = self.system.replicas().filter(|_| nodes.len() > 1)?;
+    pub(super) fn digests(
+        &self,
+        within: Duration,
+        blame: bool,
+        stop: &StopToken,
+    ) -> Option<Digests> {
+        let replicas = self.system.replicas()?;
+        self.answer(
+            &|| Some(replicas.digests(&self.cluster)),
+            within,
+            blame,
+            stop,
+        )
+    }
+
+    /// Asks for the nodes' catalogues as for digests. Lists without a position that differ get as long as a node that lags, and must
+    /// not have changed for the recovery time `settle`.
+    pub(super) fn catalogues(
+        &self,
+        (within, settle): (Duration, Duration),
+        stop: &StopToken,
+    ) -> Option<Digests> {
+        let ask = || {
+            self.answer(
+                &|| self.system.catalogues(&self.cluster),
+                within,
+                false,
+                stop,
+            )
+        };
+        let (began, mut waits) = (Instant::now(), None);
+        let (mut known, mut since) = (Vec::new(), began);
+        loop {
+            let mut answer = ask()?;
+            let differing = health::differing(&answer.digests);
+            let mut lists = answer.digests.clone();
+            lists.retain(|it| differing.contains(&it.of));
+            if lists.is_empty() || lists.iter().any(|it| !it.position.is_empty()) {
+                answer
+                    .digests
+                    .retain(|it| !it.position.is_empty() || !differing.contains(&it.of));
+                return Some(answer);
+            }
+            if lists != known {
+                (known, since) = (lists, Instant::now());
+            }
+            let waits = waits.get_or_insert_with(|| Waits::begin(self));
+            if began.elapsed() >= settle * PATIENCE {
+                match since.elapsed() >= settle {
+                    true => answer.overload = waits.overload(self),
+                    false => {
+                        (answer.digests, answer.error) = (Vec::new(), Some(CHANGING.to_owned()))
+                    }
+                }
+                return Some(answer);
+            }
+        }
+    }
+
+    /// Repeats a question for [`digests`](Self::digests). It returns `None` if the system has no answer to it.
+    fn answer(
+        &self,
+        ask: &dyn Fn() -> Option<Result<Vec<Digest>, control::Error>>,
+        within: Duration,
+        blame: bool,
+        stop: &StopToken,
+    ) -> Option<Digests> {
+        let nodes = Some(self.cluster.nodes()).filter(|it| it.len() > 1)?;
         let began = Instant::now();
-        let (mut differed, mut rounds) = (None, 0);
+        let (mut differed, mut rounds, mut asked) = (None, 0, 0);
         // For each node that lags, its positions, and the time since which it has been there.
         let mut lagging: BTreeMap<String, (Vec<String>, Instant)> = BTreeMap::new();
         let mut waits = None;
@@ -275,20 +364,24 @@ impl Watch {
             if stop.is_stopped() {
                 return None;
             }
-            let (digests, error) = match replicas.digests(&self.cluster) {
-                Ok(digests) => (digests, None),
+            let (digests, error) = match ask()? {
+                Ok(digests) => {
+                    let unheard = health::unheard(self.cluster.layout(), &digests).join(", ");
+                    let error = format!("no node of {unheard} gave a digest");
+                    (digests, (!unheard.is_empty()).then_some(error))
+                }
                 Err(error) => (Vec::new(), Some(error.to_string())),
             };
             let differing = health::differing(&digests);
             let still = differed.replace(differing.clone()) == Some(differing.clone());
-            let settled = health::is_settled(&digests) || error.is_none() && digests.len() < 2;
+            let settled = error.is_none() && (health::is_settled(&digests) || digests.len() < 2);
             let stable = settled || !differing.is_empty();
             rounds = if stable && still {
                 rounds + 1
             } else {
                 u32::from(stable)
             };
-            // A group may have no digests at all, as routers do.
+            // A role may have no digests at all, as routers do. Any other group without one is an error.
             let has_none = |group: &control::Group| {
                 !digests.is_empty() && digests.iter().all(|it| !group.has(&it.node))
             };
@@ -320,8 +413,10 @@ impl Watch {
             if rounds >= ROUNDS || differing.is_empty() && (late || settled && whole) {
                 break (digests, error);
             }
-            if began.elapsed() >= within * (PATIENCE + 1) {
-                break (Vec::new(), Some("the digests kept changing".to_owned()));
+            // Answers may be slow, so a difference that stays is never given up.
+            asked += 1;
+            if began.elapsed() >= within * (PATIENCE + 1) && asked >= ROUNDS && !still {
+                break (Vec::new(), Some(CHANGING.to_owned()));
             }
             std::thread::sleep(AGAIN);
         };

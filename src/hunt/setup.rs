@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde_yaml::Value;
 use subject::exit::Failure;
 
+use super::stress::Stress;
 use crate::registry::RegisteredTarget;
 
 /// The faults that a setup gets unless it says otherwise, each with the share of the clusters that have it. The other kinds either
@@ -48,6 +49,10 @@ pub(super) struct Setup {
     pub(super) one_power_loss: bool,
     /// Whether another node takes over from a leader. The default is that one does.
     pub(super) failover: Option<bool>,
+    /// Whether the system promises to survive a kill of all nodes, if it withstands kills. A target that declares no setups promises
+    /// nothing: it may keep nothing on disk, or need an operator after such an outage.
+    #[serde(default = "yes")]
+    audit: bool,
     /// The only kinds of fault, if not empty.
     only: Vec<Kind>,
     /// Kinds of fault besides the usual ones.
@@ -56,6 +61,10 @@ pub(super) struct Setup {
     without: Vec<Kind>,
     /// The first version that withstands a kind of fault, or serves a workload.
     since: BTreeMap<String, String>,
+}
+
+fn yes() -> bool {
+    true
 }
 
 /// A promise of progress. See [`nemesis::story::Walk`].
@@ -96,6 +105,14 @@ impl Setup {
         since.is_none_or(|first| version.is_some_and(|it| numbers(it) >= numbers(first)))
     }
 
+    /// Returns whether a cluster that can be stressed like this may end with an audit, which also moves the leader if it can.
+    pub(super) fn survives_audit(&self, stress: &Stress<'_>) -> bool {
+        let can_move = stress.abilities.operations.get(&Kind::MoveLeader) == Some(&true);
+        self.audit
+            && stress.has(Kind::Kill)
+            && (!can_move || stress.nodes == 1 || stress.has(Kind::MoveLeader))
+    }
+
     /// Returns the kinds of fault, each with the share of the clusters that should have it. `version` is that of the server, if it
     /// is known.
     pub(super) fn faults(&self, version: Option<&str>) -> Vec<(Kind, f64)> {
@@ -114,6 +131,26 @@ impl Setup {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_declared_setup_that_withstands_its_faults_is_audited() {
+        let mut abilities = crate::execute::survey::Abilities::default();
+        abilities.operations.insert(Kind::MoveLeader, true);
+        let is_audited = |setup: &Setup| {
+            setup.survives_audit(&Stress {
+                kinds: &setup.faults(None),
+                blamed: &Default::default(),
+                nodes: 3,
+                names: &[],
+                abilities: &abilities,
+                restart: 0,
+            })
+        };
+        let all = "[{ nodes: [3] }, { audit: false }, { without: [kill] }, { only: [kill] }]";
+        let all = Vec::from_iter(Setup::read(all).unwrap().iter().map(is_audited));
+        assert_eq!(all, [true, false, false, false]);
+        assert!(!is_audited(&Setup::default()));
+    }
 
     #[test]
     fn a_fault_waits_until_the_version_is_known_to_withstand_it() {

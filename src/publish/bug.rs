@@ -216,7 +216,9 @@ fn remains_of(dir: &RunDir, config: &Config) -> Option<String> {
             "as the crash left it, before the server started again"
         }
         0 => "as it was at the end of the run",
-        _ => "as its last power failure left it, before the server started again",
+        _ => {
+            "as its last power failure left it, before the server started again; without one, as it was at the end of the run"
+        }
     };
     (!names.is_empty()).then(|| {
         format!(

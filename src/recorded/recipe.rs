@@ -99,8 +99,11 @@ fn with_script(
     mut layers: Layers,
 ) -> Result<Layers, Failure> {
     let ledger = dir.path().join(LEDGER);
+    // The repeated run makes its own audit.
+    let mut steps = fault_events(&dir.path().join(FAULTS))?;
+    steps.retain(|it| !subject::health::Audit::has_injected(it.fault));
     let lines = match ledger.exists() {
-        true => nemesis::script(&ledger, &fault_events(&dir.path().join(FAULTS))?)?,
+        true => nemesis::script(&ledger, &steps)?,
         false => Vec::new(),
     };
     // Keep only the faults that began before the planned end of the run, because no line of a script may begin later.

@@ -1,18 +1,21 @@
-//! Keeps the data directories that a power failure has damaged, beside the bug report of their run.
+//! Keeps data directories beside the bug report of their run: those that a power failure has damaged, and in a lab all.
 
-use std::path::Path;
+use std::{path::Path, time::Duration};
 
-use control::Cluster;
+use control::{Cluster, Command, DataFiles, RemoteExt as _};
 use nemesis::{Disks, Kind};
 use reports::Report;
 use runner::store::RunDir;
 
 use crate::config::Config;
 
-/// The largest number of bytes of files in one archive, before compression.
+/// The largest number of bytes of files in one archive, before compression. No further node is kept once the archives of a run have
+/// that size after compression.
 pub(crate) const MOST: u64 = 256 << 20;
-/// The largest number of nodes whose data is kept.
+/// The largest number of nodes outside a lab whose data is kept.
 const NODES: usize = 3;
+/// The time limit for packing a directory.
+const PACKING: Duration = Duration::from_secs(120);
 /// The file that describes the crash, if the data directories of a run are those of a crash state.
 pub(crate) const CRASH: &str = "crash.json";
 const PREFIX: &str = "data-";
@@ -24,9 +27,10 @@ pub(crate) fn kept_each_time(config: &Config) -> u64 {
     config.schedule.script().map_or(0, |_| MOST)
 }
 
-/// Fetches the data of the nodes that lost power before the first finding, if there is one. The finding's own node comes first.
+/// If there is a finding, fetches the data of the nodes that lost power before it, and in a `lab` that of all nodes. The finding's own
+/// node comes first.
 pub(crate) fn collect(
-    disks: &Disks,
+    (disks, lab): (&Disks, Option<&dyn DataFiles>),
     cluster: &Cluster,
     report: &Report,
     dir: &RunDir,
@@ -38,26 +42,67 @@ pub(crate) fn collect(
     let failures = faults.filter(|it| {
         it.kind == Kind::LoseUnsynced.word() && it.injected.is_some() && it.began <= finding.until
     });
+    let struck = Vec::from_iter(failures.flat_map(|it| &it.nodes));
+    let others = cluster
+        .nodes()
+        .iter()
+        .filter(|_| lab.is_some())
+        .map(|it| &it.name);
     let mut nodes = Vec::new();
-    for node in failures.flat_map(|it| &it.nodes) {
+    for node in struck.iter().copied().chain(others) {
         nodes.extend(Some(node).filter(|node| !nodes.contains(node)));
     }
     nodes.sort_by_key(|node| !checkers::health::names(&finding.title, node));
-    for node in nodes.into_iter().take(NODES) {
-        for (archive, number) in disks.remains(node, MOST)?.iter().zip(1..) {
-            let to = dir.file(&name(node, number));
-            let to = to.map_err(|e| e.to_string())?;
-            let copy = tempfile::NamedTempFile::new_in(dir.path()).map_err(|e| e.to_string())?;
-            let fetched = cluster
-                .remote(node)
-                .download(archive, copy.path(), u64::MAX);
-            fetched.map_err(|e| e.to_string())?;
-            std::fs::read(copy.path())
-                .and_then(|tar| compress(tar, &to))
-                .map_err(|e| format!("{}: {e}", to.display()))?;
+    nodes.truncate(lab.map_or(NODES, |_| usize::MAX));
+    let mut size = 0;
+    let mut keep = |node: &String| {
+        if size >= MOST {
+            return Err(format!("{node}: the others have {} MB already", MOST >> 20));
         }
-    }
-    Ok(())
+        let remote = cluster.remote(node);
+        let mut fetch = |archive: &str, number| {
+            let to = dir.file(&name(node, number)).map_err(|e| e.to_string())?;
+            let copy = tempfile::NamedTempFile::new_in(dir.path()).map_err(|e| e.to_string())?;
+            remote
+                .download(archive, copy.path(), u64::MAX)
+                .map_err(|e| e.to_string())?;
+            let kept = std::fs::read(copy.path())
+                .and_then(|tar| compress(tar, &to))
+                .and_then(|()| to.metadata());
+            size += kept.map_err(|e| format!("{}: {e}", to.display()))?.len();
+            Ok::<_, String>(())
+        };
+        let Some(data) = lab.filter(|_| !struck.contains(&node)) else {
+            return disks
+                .remains(node, MOST)?
+                .iter()
+                .zip(1..)
+                .try_for_each(|(it, number)| fetch(it, number));
+        };
+        for (directory, number) in data.directories(remote.node()).iter().zip(1..) {
+            let packed = remote
+                .run(&pack(directory, MOST).root())
+                .map_err(|e| e.to_string())?
+                .text();
+            if !packed.is_empty() {
+                let fetched = fetch(&packed, number);
+                // A lab may outlive the run.
+                let removed = remote.run(&Command::new(["rm", "-f", "--", &packed]).root());
+                fetched.and(removed.map_err(|e| e.to_string()))?;
+            }
+        }
+        Ok(())
+    };
+    let errors = Vec::from_iter(nodes.into_iter().filter_map(|node| keep(node).err()));
+    errors
+        .is_empty()
+        .then_some(())
+        .ok_or_else(|| errors.join("; "))
+}
+
+/// Returns a command that packs a directory on a node, and prints the path of the archive.
+fn pack(directory: &str, most: u64) -> Command {
+    Command::script(include_str!("remains.sh"), [directory, &most.to_string()]).deadline(PACKING)
 }
 
 /// Returns the name of the archive of a node's data directory. They are numbered from 1.
@@ -79,4 +124,46 @@ pub(crate) fn names(dir: &Path) -> Vec<String> {
     let mut names = super::logs::entries(dir);
     names.retain(|name| name.starts_with(PREFIX) && name.ends_with(SUFFIX));
     names
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Read as _;
+
+    use super::*;
+
+    #[test]
+    fn the_largest_files_are_left_out_and_listed() {
+        let data = tempfile::tempdir().unwrap();
+        std::fs::create_dir(data.path().join("a b")).unwrap();
+        for (name, size) in [("a b/-small", 10), ("middle", 500), ("large", 600)] {
+            std::fs::write(data.path().join(name), "x".repeat(size)).unwrap();
+        }
+        let here = control::Local::new(control::Node::new("n1", "localhost"));
+        let path = here
+            .run(&pack(data.path().to_str().unwrap(), 1000))
+            .unwrap()
+            .text();
+        let bytes = std::fs::read(&path).unwrap();
+        std::fs::remove_file(path).unwrap();
+        let mut files = Vec::new();
+        for mut entry in tar::Archive::new(&bytes[..]).entries().unwrap().flatten() {
+            let mut text = String::new();
+            entry.read_to_string(&mut text).unwrap();
+            files.push(format!(
+                "{}: {}",
+                entry.path().unwrap().display(),
+                text.trim().len()
+            ));
+        }
+        assert_eq!(
+            files,
+            [
+                "LEFT-OUT.txt: 5",
+                "a b/: 0",
+                "a b/-small: 10",
+                "middle: 500"
+            ]
+        );
+    }
 }

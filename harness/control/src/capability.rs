@@ -8,7 +8,8 @@ use std::{collections::BTreeMap, net::IpAddr, sync::Arc, time::Duration};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Command, Error, Excuse, Group, Illness, Layout, Node, Owners, Remote, Replicas, Upgrades,
+    Command, Digest, Error, Excuse, Group, Illness, Layout, Node, Owners, Remote, Replicas,
+    Upgrades,
 };
 
 /// The nodes of a run, with a way to reach each of them.
@@ -249,6 +250,14 @@ pub trait System: Send + Sync {
     }
     /// Returns the capability to compare the nodes' copies of the data, if the system has a digest or a local read.
     fn replicas(&self) -> Option<&dyn Replicas> {
+        None
+    }
+    /// Returns what each node itself lists of the system's objects, such as members, streams or tables, or `None` if the system has no
+    /// such lists. An audit compares them like [digests](Replicas::digests), when all nodes serve and no client writes.
+    ///
+    /// Give a list a position only if it cannot change without that position. If the position is empty, a difference counts only once
+    /// it has lasted for three times the recovery time.
+    fn catalogues(&self, _cluster: &Cluster) -> Option<Result<Vec<Digest>, Error>> {
         None
     }
     /// Removes the tables of the clients, so that a workload can be prepared anew. Returns `None` if the system cannot do that.

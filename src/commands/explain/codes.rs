@@ -234,6 +234,12 @@ pub(super) const CODES: &[Code] = &[
     ),
     of(
         RUN,
+        "audit-incomplete",
+        "a warning: an audit did not restart all nodes, let each lead, or compare them, so damage may have stayed hidden",
+        "the warning has the reason, and health.jsonl what the audit did",
+    ),
+    of(
+        RUN,
         "not-compared",
         "a warning: the nodes' copies of the data could not be compared, so a diverged node would have gone unnoticed",
         "if the nodes need longer to catch up, raise run.settle",

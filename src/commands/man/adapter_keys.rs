@@ -108,6 +108,10 @@ pub(super) const GROUPS: [Group; 18] = [
                 "A command that prints `POSITION DIGEST`, or a line `NAME POSITION DIGEST` for each part of the data. Nodes at the same position must agree.",
             ),
             (
+                "catalogue",
+                "A command that prints a line `NAME DIGEST` or `NAME POSITION DIGEST` for each list that a node keeps, such as that of its tables. An audit compares them.",
+            ),
+            (
                 "safe",
                 "The setups in which the database keeps its promises. `schism hunt` draws from them.",
             ),
@@ -426,6 +430,7 @@ pub(super) const GROUPS: [Group; 18] = [
                 "digest",
                 "The command that prints a node's position and digest.",
             ),
+            ("catalogue", "The command that prints a node's lists."),
             ("chores", "The tasks of the fault `maintenance`, by name."),
             ("membership", "How members leave and join."),
             (
@@ -515,6 +520,10 @@ pub(super) const GROUPS: [Group; 18] = [
             (
                 "progress",
                 "When the system promises to go on: with a connected `majority`, under `partial` cuts, and with `strands`, which are silent connections. The default is `[strands]` if the adapter has `recovers_within`.",
+            ),
+            (
+                "audit",
+                "`false` if the system does not promise to survive a kill of all nodes. A hunt then ends no cluster with an audit.",
             ),
             (
                 "one_power_loss",

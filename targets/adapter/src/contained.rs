@@ -139,6 +139,6 @@ impl Replicas for Contained {
             ))
         };
         let (asked, each): (Vec<_>, Vec<_>) = self.all.iter().filter_map(ask).unzip();
-        Ok(health::in_groups(health::digests(&asked, each)?, &layout))
+        health::digests((&asked, &layout), each, health::digest)
     }
 }

@@ -11,7 +11,7 @@
 //!
 //! `ops` maps each kind of call, such as `read`, to an HTTP request. It may cover the calls of any workload; see [`Ops`]. Instead of
 //! `ops`, a file may specify a program that makes the calls: `stdio: python3 adapter.py`. The optional section `launch` says how
-//! schism can start a node. The keys `recovers_within`, `leads`, `excuses` and `digest` help to judge the nodes themselves.
+//! schism can start a node. The keys `recovers_within`, `leads`, `excuses`, `digest` and `catalogue` help to judge the nodes themselves.
 //! `docs/reference/adapter.md` lists all keys.
 
 use std::{
@@ -157,6 +157,7 @@ struct Section {
     #[serde(default)]
     excuses: Vec<Checked>,
     digest: Option<DigestCommand>,
+    catalogue: Option<DigestCommand>,
     #[serde(default)]
     options: Options,
     #[serde(default)]
@@ -256,6 +257,7 @@ impl Section {
         let of_role = [
             ("primary", self.primary.is_some()),
             ("digest", self.digest.is_some()),
+            ("catalogue", self.catalogue.is_some()),
             ("chores", !self.chores.is_empty()),
             ("membership", self.membership.is_some()),
             ("move_leader", self.move_leader.is_some()),
@@ -466,6 +468,7 @@ impl AdapterFile {
                 leads: said.leads.into_iter().map(|pattern| pattern.0).collect(),
                 excuses: said.excuses.into_iter().map(|excuse| excuse.0).collect(),
                 digest: said.digest,
+                catalogue: said.catalogue,
             },
             operations: Operations {
                 chores: said.chores,
@@ -830,7 +833,7 @@ digest: mydb digest {address}:{port} {data}
             home: "/",
             data: "/d",
         });
-        let words = health.digest.unwrap().words(&scope, "/").unwrap();
+        let words = health.digest.unwrap().words("digest", &scope, "/").unwrap();
         assert_eq!(words, ["/", "mydb", "digest", "[::1]:7000", "/d"]);
         for (from, to, told) in [
             (

@@ -6,6 +6,7 @@
 //! excuses:
 //!   - { covers: exit, after: [partition], says: lost the lease, why: a leader ends when it loses its lease }
 //! digest: mydb digest --at {address}:{port}
+//! catalogue: mydb lists --at {address}:{port}
 //! ```
 
 use std::time::Duration;
@@ -30,6 +31,7 @@ pub(crate) struct Health {
     pub(crate) leads: Vec<String>,
     pub(crate) excuses: Vec<Excuse>,
     pub(crate) digest: Option<DigestCommand>,
+    pub(crate) catalogue: Option<DigestCommand>,
 }
 
 /// A regular expression that is known to be valid.
@@ -94,7 +96,7 @@ impl DigestCommand {
     pub(crate) fn run_here(&self, file: &AdapterFile, site: Site<'_>) -> Result<Output, Error> {
         let scope = site.scope(&Each::default(), &file.shared);
         let words = self
-            .words(&scope, &file.dir.to_string_lossy())
+            .words("digest", &scope, &file.dir.to_string_lossy())
             .map_err(|reason| Error::Io {
                 node: site.node.name.clone(),
                 what: "the adapter's file".to_owned(),
@@ -103,9 +105,14 @@ impl DigestCommand {
         Local::new(site.node.clone()).run(&limited(Command::script(WITHIN, words)))
     }
 
-    /// Returns the arguments with which the script [`WITHIN`] runs the command in the directory `within`.
-    pub(crate) fn words(&self, scope: &Scope, within: &str) -> Result<Vec<String>, String> {
-        let words = self.0.fill(scope).map_err(|why| format!("digest: {why}"))?;
+    /// Returns the arguments with which the script [`WITHIN`] runs the command in the directory `within`. An error names its `key`.
+    pub(crate) fn words(
+        &self,
+        key: &str,
+        scope: &Scope,
+        within: &str,
+    ) -> Result<Vec<String>, String> {
+        let words = self.0.fill(scope).map_err(|why| format!("{key}: {why}"))?;
         Ok([vec![within.to_owned()], words].concat())
     }
 }
@@ -115,60 +122,70 @@ pub(crate) fn limited(command: Command) -> Command {
     command.idempotent().deadline(DIGESTING)
 }
 
+/// Reads a line that a command has printed on a node.
+pub(crate) type Reader = fn(&Node, &str) -> Result<Digest, Error>;
+
 /// Collects the digests from the results of the command on each node. A node on which the command failed is left out. If it failed
-/// on every node, the command itself is probably wrong, so the error is returned.
+/// on every node of a role, the command itself is probably wrong, so the error is returned. Each digest gets the group of its node, so
+/// that only those of one group are compared.
 pub(crate) fn digests(
-    nodes: &[Node],
+    (nodes, layout): (&[Node], &Layout),
     each: Vec<Result<Output, Error>>,
+    read: Reader,
 ) -> Result<Vec<Digest>, Error> {
-    if each.iter().all(Result::is_err) {
-        return each
-            .into_iter()
-            .find_map(Result::err)
-            .map_or(Ok(Vec::new()), Err);
-    }
+    let role = |node: &Node| layout.group_of(&node.name).map(|it| &it.role);
+    let answered = nodes.iter().zip(&each).filter(|it| it.1.is_ok());
+    let answered = Vec::from_iter(answered.map(|it| role(it.0)));
     let mut all = Vec::new();
     for (node, output) in nodes.iter().zip(each) {
-        let text = output.map(|output| output.text()).unwrap_or_default();
+        let text = match output {
+            Err(error) if !answered.contains(&role(node)) => return Err(error),
+            output => output.map(|it| it.text()).unwrap_or_default(),
+        };
         for line in text.lines().filter(|line| !line.trim().is_empty()) {
-            all.push(digest(node, line)?);
+            let (mut digest, group) = (read(node, line)?, layout.group_of(&node.name));
+            digest.of.extend(group.map(|it| format!(" of {}", it.name)));
+            all.push(digest);
         }
     }
     Ok(all)
 }
 
-/// Adds to each digest the group of its node, so that only those of one group are compared.
-pub(crate) fn in_groups(mut digests: Vec<Digest>, layout: &Layout) -> Vec<Digest> {
-    for digest in &mut digests {
-        digest.of.extend(
-            layout
-                .group_of(&digest.node)
-                .map(|it| format!(" of {}", it.name)),
-        );
+/// Reads a line of the command `digest`.
+pub(crate) fn digest(node: &Node, line: &str) -> Result<Digest, Error> {
+    match line.split_whitespace().collect::<Vec<_>>()[..] {
+        [position, digest] => Ok(part(node, "the data", Some(position), digest)),
+        [of, position, digest] => Ok(part(node, of, Some(position), digest)),
+        _ => Err(misprint(node, ("digest", "POSITION DIGEST"), line)),
     }
-    digests
 }
 
-fn digest(node: &Node, line: &str) -> Result<Digest, Error> {
-    let (of, position, digest) = match line.split_whitespace().collect::<Vec<_>>()[..] {
-        [position, digest] => ("the data", position, digest),
-        [of, position, digest] => (of, position, digest),
-        _ => {
-            return Err(Error::Io {
-                node: node.name.clone(),
-                what: "the adapter's `digest` command".to_owned(),
-                reason: format!(
-                    "each line must be POSITION DIGEST or NAME POSITION DIGEST, but it printed {line:?}"
-                ),
-            });
-        }
-    };
-    Ok(Digest {
+/// Reads a line of the command `catalogue`.
+pub(crate) fn catalogue(node: &Node, line: &str) -> Result<Digest, Error> {
+    match line.split_whitespace().collect::<Vec<_>>()[..] {
+        [of, digest] => Ok(part(node, of, None, digest)),
+        [of, position, digest] => Ok(part(node, of, Some(position), digest)),
+        _ => Err(misprint(node, ("catalogue", "NAME DIGEST"), line)),
+    }
+}
+
+fn part(node: &Node, of: &str, position: Option<&str>, digest: &str) -> Digest {
+    Digest {
         node: node.name.clone(),
         of: of.to_owned(),
-        position: format!("position {position}"),
+        position: String::from_iter(position.map(|it| format!("position {it}"))),
         digest: digest.to_owned(),
-    })
+    }
+}
+
+fn misprint(node: &Node, (key, short): (&str, &str), line: &str) -> Error {
+    Error::Io {
+        node: node.name.clone(),
+        what: format!("the adapter's `{key}` command"),
+        reason: format!(
+            "each line must be {short} or NAME POSITION DIGEST, but it printed {line:?}"
+        ),
+    }
 }
 
 #[cfg(test)]
@@ -177,6 +194,14 @@ mod tests {
 
     /// Collects the digests of nodes that printed these texts. `None` stands for a command that failed.
     fn collected(printed: &[Option<&str>]) -> Result<Vec<String>, String> {
+        collected_in(&Layout::default(), printed, digest)
+    }
+
+    fn collected_in(
+        layout: &Layout,
+        printed: &[Option<&str>],
+        read: Reader,
+    ) -> Result<Vec<String>, String> {
         let node = |n| Node::new(format!("n{n}"), "127.0.0.1");
         let nodes: Vec<Node> = (1..=printed.len()).map(node).collect();
         let each = printed.iter().map(|text| match text {
@@ -190,7 +215,7 @@ mod tests {
                 reason: "not found".to_owned(),
             }),
         });
-        let all = digests(&nodes, each.collect()).map_err(|e| e.to_string())?;
+        let all = digests((&nodes, layout), each.collect(), read).map_err(|e| e.to_string())?;
         let line = |d: &Digest| format!("{}, {}, {}, {}", d.node, d.of, d.position, d.digest);
         Ok(all.iter().map(line).collect())
     }
@@ -209,6 +234,29 @@ mod tests {
             "n4, orders, position 9, ef",
         ];
         assert_eq!(collected(&printed).unwrap(), expected);
+    }
+
+    #[test]
+    fn the_digests_of_one_role_do_not_hide_that_those_of_another_all_fail() {
+        let group = |name, nodes: [&str; 2]| {
+            control::Group::new(name, name, nodes.map(str::to_owned).into())
+        };
+        let layout = Layout::from_iter([group("a", ["n1", "n2"]), group("b", ["n3", "n4"])]);
+        let with = |last| collected_in(&layout, &[Some("7 x"), None, None, last], digest);
+        assert!(with(None).unwrap_err().contains("not found"));
+        let both = [
+            "n1, the data of a, position 7, x",
+            "n4, the data of b, position 1, y",
+        ];
+        assert_eq!(with(Some("1 y")).unwrap(), both);
+    }
+
+    #[test]
+    fn a_list_of_the_catalogue_has_a_name_and_needs_no_position() {
+        let read = |text| collected_in(&Layout::default(), &[Some(text)], catalogue);
+        let lists = ["n1, tables, , a,b", "n1, members, position 7, 3"];
+        assert_eq!(read("tables a,b\nmembers 7 3").unwrap(), lists);
+        assert!(read("tables").unwrap_err().contains("NAME DIGEST"));
     }
 
     #[test]

@@ -311,6 +311,21 @@ impl Launched {
             .cloned()
             .collect()
     }
+
+    /// Runs a command that prints digests on each node that has it.
+    fn digested(
+        &self,
+        cluster: &Cluster,
+        command: fn(&Plan) -> Option<&Command>,
+        read: health::Reader,
+    ) -> Result<Vec<Digest>, Error> {
+        let nodes = self.having(|it| command(it).is_some());
+        let each = cluster.on_each(&nodes, |node, remote| match command(self.plan(node)) {
+            Some(command) => remote.run(command),
+            None => Ok(control::Output::default()),
+        });
+        health::digests((&nodes, &self.layout), each, read)
+    }
 }
 
 /// Runs one of the user's scripts. An error calls it `name`, and has the end of its output.
@@ -496,6 +511,11 @@ exit 1
             .then_some(self as _)
     }
 
+    fn catalogues(&self, cluster: &Cluster) -> Option<Result<Vec<Digest>, Error>> {
+        let has = self.plans.values().any(|it| it.catalogue.is_some());
+        has.then(|| self.digested(cluster, |it| it.catalogue.as_ref(), health::catalogue))
+    }
+
     fn recovers_within(&self) -> Duration {
         self.file.health.recovers_within
     }
@@ -512,15 +532,7 @@ exit 1
 impl Replicas for Launched {
     /// Runs the file's digest command on each node.
     fn digests(&self, cluster: &Cluster) -> Result<Vec<Digest>, Error> {
-        let nodes = self.having(|it| it.digest.is_some());
-        let each = cluster.on_each(&nodes, |node, remote| match &self.plan(node).digest {
-            Some(digest) => remote.run(digest),
-            None => Ok(control::Output::default()),
-        });
-        Ok(health::in_groups(
-            health::digests(&nodes, each)?,
-            &self.layout,
-        ))
+        self.digested(cluster, |it| it.digest.as_ref(), health::digest)
     }
 }
 

@@ -75,6 +75,7 @@ pub(crate) struct Plan {
     pub(crate) chores_to: BTreeMap<(String, String), Chore>,
     pub(crate) changes: Option<Changes>,
     pub(crate) digest: Option<Command>,
+    pub(crate) catalogue: Option<Command>,
 }
 
 impl Plan {
@@ -253,8 +254,13 @@ impl Plan {
         };
         let changes = operations.membership.as_ref();
         let changes = changes.map(|it| it.changes(&member, &script)).transpose()?;
-        let digest = file.health.digest.as_ref();
-        let digest = digest.map(|it| it.words(&scope, &home)).transpose()?;
+        let digesting = |key: &str, command: &Option<health::DigestCommand>| {
+            let words = command.as_ref().map(|it| it.words(key, &scope, &home));
+            let limited = |words| health::limited(release.script(health::WITHIN, words).root());
+            words.transpose().map(|it| it.map(limited))
+        };
+        let digest = digesting("digest", &file.health.digest)?;
+        let catalogue = digesting("catalogue", &file.health.catalogue)?;
         let healthy = launch.healthy.as_ref();
         Ok(Self {
             shipment: launch.files.fill(&file.dir, &scope)?,
@@ -296,8 +302,8 @@ impl Plan {
                 Some(Asking::Command(it)) => Some(asks("primary.command", it, CLAIM)?),
                 Some(Asking::Http { .. }) | None => None,
             },
-            digest: digest
-                .map(|words| health::limited(release.script(health::WITHIN, words).root())),
+            digest,
+            catalogue,
             command,
             daemon,
             data: data.clone(),

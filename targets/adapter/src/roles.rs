@@ -31,6 +31,7 @@ pub(crate) struct Role {
     launch: Option<Launch>,
     primary: Option<Primary>,
     digest: Option<DigestCommand>,
+    catalogue: Option<DigestCommand>,
     #[serde(default)]
     chores: BTreeMap<String, ChoreSection>,
     membership: Option<MembershipSection>,
@@ -278,6 +279,7 @@ impl AdapterFile {
         if let Some(role) = self.role_of(node).cloned() {
             (file.launch, file.primary, file.health.digest) =
                 (role.launch, role.primary, role.digest);
+            file.health.catalogue = role.catalogue;
             file.launch
                 .iter_mut()
                 .for_each(|it| it.shared.clone_from(&self.shared));

@@ -162,7 +162,8 @@ impl Replicas for Attached {
             };
             digest.run_here(&self.file, site)
         });
-        health::digests(&self.nodes, each.collect())
+        let alike = control::Layout::default();
+        health::digests((&self.nodes, &alike), each.collect(), health::digest)
     }
 }
 

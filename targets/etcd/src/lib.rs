@@ -9,7 +9,8 @@
 mod access;
 mod administration;
 mod attached;
-pub mod client;
+pub mod catalogue;
+mod client;
 mod compaction;
 mod election;
 pub mod errors;

@@ -75,7 +75,7 @@ fn copy(cluster: &Cluster, node: &Node) -> Option<Held> {
 }
 
 /// Returns a member's applied index if it has applied all entries that it knows to be committed.
-fn resting_at(node: &Node) -> Option<i64> {
+pub(crate) fn resting_at(node: &Node) -> Option<i64> {
     let nodes = std::slice::from_ref(node);
     let (_, status) = Access::default()
         .ask_all(nodes, "maintenance/status", &json!({}))

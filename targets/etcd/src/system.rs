@@ -296,6 +296,11 @@ impl System for Etcd {
         Some(self)
     }
 
+    fn catalogues(&self, _: &Cluster) -> Option<Result<Vec<control::Digest>, Error>> {
+        let each = self.nodes.iter().filter_map(crate::catalogue::of);
+        Some(Ok(each.flatten().collect()))
+    }
+
     fn log_files(&self, _: &Node) -> Vec<String> {
         vec![LOG.to_owned()]
     }

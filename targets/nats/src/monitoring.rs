@@ -1,6 +1,8 @@
 //! Asks one server about its own copies of the streams. Ordinary requests cannot do this, because a stream's leader answers them.
 //! The request `JSZ` needs a login to the system account, which schism has only on servers that it started.
 
+use std::collections::BTreeSet;
+
 use kit::{Digest, Node};
 use serde_json::{Value, json};
 
@@ -15,9 +17,15 @@ pub(crate) struct Report(Value);
 impl Report {
     /// Asks the server of a node. Fails if JetStream is off there. `system` is the access to the system account.
     pub(crate) async fn of(system: &Access, node: &Node) -> Result<Self, String> {
+        Self::ask(system, node, false).await
+    }
+
+    /// Asks the server of a node, also for its `consumers`.
+    pub(crate) async fn ask(system: &Access, node: &Node, consumers: bool) -> Result<Self, String> {
         let link = system.open(node).await?;
         let subject = format!("$SYS.REQ.SERVER.{}.JSZ", link.server_id());
-        let wanted = json!({ "accounts": true, "streams": true, "config": true });
+        let wanted =
+            json!({ "accounts": true, "streams": true, "config": true, "consumer": consumers });
         let mut answer = link
             .query(subject, &wanted)
             .await
@@ -75,6 +83,35 @@ impl Report {
             .filter(|stream| stream["config"]["retention"] == "limits");
         streams.filter_map(digest).collect()
     }
+
+    /// Returns the durable consumers of each stream, and the streams themselves if every server `has_all`. Servers do not say how far
+    /// they have applied the log of their metadata, so these lists have no position.
+    pub(crate) fn catalogue(&self, node: &Node, has_all: bool) -> Vec<Digest> {
+        let list = |of: String, names: BTreeSet<&str>| Digest {
+            node: node.name.clone(),
+            of,
+            position: String::new(),
+            digest: match names.is_empty() {
+                true => "none".to_owned(),
+                false => Vec::from_iter(names).join(", "),
+            },
+        };
+        let consumers = self.streams().filter_map(|stream| {
+            let all = stream["consumer_detail"].as_array().into_iter().flatten();
+            // A consumer may have fewer replicas than its stream.
+            let own = all.map(|it| &it["config"]).filter(|it| {
+                let replicas = &it["num_replicas"];
+                replicas.as_u64().unwrap_or(0) == 0 || *replicas == stream["config"]["num_replicas"]
+            });
+            Some(list(
+                format!("the consumers of stream {}", stream["name"].as_str()?),
+                own.filter_map(|it| it["durable_name"].as_str()).collect(),
+            ))
+        });
+        let names = self.streams().filter_map(|it| it["name"].as_str());
+        let streams = has_all.then(|| list("the streams".to_owned(), names.collect()));
+        streams.into_iter().chain(consumers).collect()
+    }
 }
 
 #[cfg(test)]
@@ -101,5 +138,30 @@ mod tests {
             digest: "3 messages, 120 bytes, the last from 2026-01-01T00:00:00.5Z".to_owned(),
         };
         assert_eq!(report.digests(&Node::new("n1", "10.77.0.1")), [expected]);
+    }
+
+    #[test]
+    fn the_catalogue_has_only_what_every_replica_must_have() {
+        let consumers = [
+            json!({ "config": { "durable_name": "b", "num_replicas": 0 } }),
+            json!({ "config": { "durable_name": "a", "num_replicas": 3 } }),
+            json!({ "config": { "durable_name": "single", "num_replicas": 1 } }),
+            json!({ "name": "ephemeral", "config": {} }),
+        ];
+        let queue =
+            json!({ "name": "q", "config": { "num_replicas": 3 }, "consumer_detail": consumers });
+        let report =
+            Report(json!({ "account_details": [{ "stream_detail": [queue, { "name": "log" }] }] }));
+        let lists = |has_all| {
+            let all = report.catalogue(&Node::new("n1", "10.77.0.1"), has_all);
+            Vec::from_iter(all.iter().map(|it| format!("{}: {}", it.of, it.digest)))
+        };
+        let all = [
+            "the streams: log, q",
+            "the consumers of stream q: a, b",
+            "the consumers of stream log: none",
+        ];
+        assert_eq!(lists(true), all);
+        assert_eq!(lists(false), all[1..]);
     }
 }

@@ -288,6 +288,15 @@ impl System for Nats {
     fn replicas(&self) -> Option<&dyn Replicas> {
         (self.replicas_each() > 1).then_some(self)
     }
+
+    fn catalogues(&self, _: &Cluster) -> Option<Result<Vec<Digest>, Error>> {
+        self.replicas()?;
+        let has_all = self.replicas_each() == self.nodes.len();
+        let ask = async |node: &Node| Report::ask(&self.monitor, node, true).await;
+        let reports = kit::ask_all(&self.nodes, ANSWER, ask).into_iter();
+        let each = reports.filter_map(|(node, it)| Some(it.ok()?.catalogue(&node, has_all)));
+        Some(Ok(each.flatten().collect()))
+    }
 }
 
 impl Replicas for Nats {

@@ -38,8 +38,27 @@ impl Copies {
         (self.nodes.len() > 1).then_some(self)
     }
 
-    /// Returns the digest of a node, or `None` if the node is not at rest.
-    async fn digest(&self, node: &Node) -> Result<Option<Digest>, String> {
+    /// Returns what each server lists of the schema's tables and indexes, with their columns.
+    pub(crate) fn catalogues(&self) -> Vec<Digest> {
+        let list = format!(
+            "SELECT count(DISTINCT c.oid) FILTER (WHERE relkind IN ('r', 'p')) || ' tables, ' || \
+               count(DISTINCT c.oid) FILTER (WHERE relkind IN ('i', 'I')) || ' indexes, hash ' || \
+               coalesce(sum(hashtextextended(concat_ws(' ', relname, relkind, attnum, attname, atttypid), 0)), 0) \
+             FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute ON attrelid = c.oid \
+             WHERE nspname = '{}'",
+            self.space
+        );
+        self.of_all("the catalogue", &format!("SELECT $list${list}$list$"))
+    }
+
+    /// Returns a digest of each node that is at rest. `maker` returns the query for the digest, or `NULL` if there are no tables.
+    fn of_all(&self, what: &str, maker: &str) -> Vec<Digest> {
+        let ask = async |node: &Node| self.digest(node, what, maker).await;
+        let all = kit::ask_all(&self.nodes, ANSWER, ask).into_iter();
+        all.filter_map(|(_, digest)| digest.ok()?).collect()
+    }
+
+    async fn digest(&self, node: &Node, what: &str, maker: &str) -> Result<Option<Digest>, String> {
         let connection = self.access.connect(node, To::Itself).await?;
         let Some(position) = connection.value(POSITION).await? else {
             return Ok(None);
@@ -47,25 +66,14 @@ impl Copies {
         if connection.value(WRITING).await?.is_some() {
             return Ok(None);
         }
-        // Sequences are left out, because a primary logs their values in advance.
-        let space = &self.space;
-        let tables = format!(
-            "SELECT string_agg(format('SELECT %L || t::text FROM %I.%I t', tablename, schemaname, tablename), ' UNION ALL ') \
-             FROM pg_tables WHERE schemaname = '{space}'"
-        );
-        let digest = match connection.value(&tables).await? {
-            Some(rows) => {
-                let sum = format!(
-                    "SELECT count(*) || ' rows, hash ' || coalesce(sum(hashtextextended(line, 0)), 0) FROM ({rows}) AS lines (line)"
-                );
-                connection.value(&sum).await?.unwrap_or_default()
-            }
+        let digest = match connection.value(maker).await? {
+            Some(query) => connection.value(&query).await?.unwrap_or_default(),
             None => "no tables".to_owned(),
         };
         let rests = connection.value(POSITION).await?.as_ref() == Some(&position);
         Ok(rests.then(|| Digest {
             node: node.name.clone(),
-            of: format!("the tables of the schema {space}"),
+            of: format!("{what} of the schema {}", self.space),
             position,
             digest,
         }))
@@ -74,8 +82,14 @@ impl Copies {
 
 impl Replicas for Copies {
     fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
-        let all = kit::ask_all(&self.nodes, ANSWER, async |node| self.digest(node).await);
-        let answered = all.into_iter().filter_map(|(_, digest)| digest.ok()?);
-        Ok(answered.collect())
+        // Sequences are left out, because a primary logs their values in advance.
+        let maker = format!(
+            "SELECT $sum$SELECT count(*) || ' rows, hash ' || coalesce(sum(hashtextextended(line, 0)), 0) FROM ($sum$ || \
+               string_agg(format('SELECT %L || t::text FROM %I.%I t', tablename, schemaname, tablename), ' UNION ALL ') || \
+               ') AS lines (line)' \
+             FROM pg_tables WHERE schemaname = '{}'",
+            self.space
+        );
+        Ok(self.of_all("the tables", &maker))
     }
 }

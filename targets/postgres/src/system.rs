@@ -297,6 +297,10 @@ impl System for Postgres {
         Some(self)
     }
 
+    fn catalogues(&self, _: &Cluster) -> Option<Result<Vec<control::Digest>, Error>> {
+        Some(Ok(self.copies.catalogues()))
+    }
+
     fn data_files(&self) -> Option<&dyn DataFiles> {
         Some(self)
     }

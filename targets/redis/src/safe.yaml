@@ -14,7 +14,9 @@
 - nodes: [3, 5]
   options: { topology: [sentinel] }
   only: [maintenance, partition, kill, pause]
+  audit: false
 - nodes: [6]
   options: { topology: [cluster] }
   only: [maintenance, move-leader, membership, partition, kill, pause]
+  audit: false
   weight: 4

@@ -2,6 +2,7 @@
 //! history does not show these things, so a run records what it sees of them in `health.jsonl`. The verdict depends only on that
 //! file, the faults and the logs, so a run can be judged again.
 
+mod audit;
 mod data;
 mod excuses;
 mod exits;
@@ -24,11 +25,12 @@ use nemesis::{Allowance, ProcessExit};
 use serde::{Deserialize, Serialize};
 
 pub use self::{
+    audit::{Audit, missed_by},
     data::{Changed, Data, ELSEWHERE},
     excuses::{Excuses, PASSING},
     exits::STARTED_AGAIN,
     origin::Origin,
-    replicas::{differing, is_settled, lags},
+    replicas::{differing, is_settled, lags, unheard},
     words::{LastWords, Written},
 };
 use crate::{exit::Failure, judge::Circumstances, record};
@@ -273,6 +275,8 @@ pub enum Remark {
         /// The node.
         node: String,
     },
+    /// An audit has ended.
+    Audit(Audit),
     /// Any other line.
     #[serde(other)]
     Other,
@@ -344,6 +348,7 @@ pub struct Health {
     pub closed: std::sync::Arc<std::sync::OnceLock<reports::account::Account>>,
     /// The digests before the last ones.
     earlier: Vec<Digests>,
+    audits: Vec<Audit>,
     warnings: Vec<Cause>,
     pub(crate) cured: Option<(Vec<String>, String, Nanos)>,
 }
@@ -389,6 +394,7 @@ impl Health {
                     after,
                     since,
                 } => health.cured = Some((nodes, after, since)),
+                Remark::Audit(it) => health.audits.push(it),
                 Remark::Other => {}
             }
         }
@@ -398,6 +404,11 @@ impl Health {
     /// Returns the ends of processes, in the order in which they were recorded.
     pub fn exits(&self) -> &[Ended] {
         &self.exits
+    }
+
+    /// Returns the audits.
+    pub fn audits(&self) -> &[Audit] {
+        &self.audits
     }
 
     fn hidden(&self, ended: &Ended) -> Option<&Hidden> {
@@ -481,13 +492,25 @@ pub fn judge(run: &Circumstances) -> Judged {
         let verified = run
             .faults
             .iter()
-            .filter(|it| matches!(it.verified, Some((true, _))));
+            .filter(|it| matches!(it.verified, Some((true, _))) && !Audit::has_injected(it.id));
         let mut struck = verified.flat_map(|it| &it.nodes).peekable();
         if struck.peek().is_some() && struck.all(|it| run.health.companions.contains(it)) {
             judged.warn(
                 "only-companions",
                 "the faults struck only companions, and no server that has clients".to_owned(),
                 "run for longer, or also aim a fault at such a server",
+            );
+        }
+        // A finding is what an audit ends at.
+        let has_found = judged
+            .checks
+            .iter()
+            .any(|it| matches!(it.verdict, Verdict::Fail(_)));
+        if let Some(what) = missed_by(&run.health.audits).filter(|_| !has_found) {
+            judged.warn(
+                Audit::INCOMPLETE,
+                format!("The audit was not complete: {what}."),
+                "health.jsonl in the run's folder has what it did",
             );
         }
         if let Some(text) = run.health.untold.clone() {

@@ -115,7 +115,7 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
         let remedy = "nothing to do; health.jsonl in the run's folder has the details";
         judged.warn(super::EXCUSED, sentences(&outcome.excused), remedy);
     }
-    let evidence = Evidence {
+    let mut evidence = Evidence {
         counts: vec![("excused exits".to_owned(), health.exits.len() as u64)],
         notes: match excuses.terms.watched {
             true if health.only_main_process => vec![
@@ -130,6 +130,9 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
             ],
         },
     };
+    evidence.notes.extend(BTreeSet::from_iter(
+        health.audits.iter().map(super::Audit::words),
+    ));
     let verdict = match (outcome.findings.is_empty(), outcome.doubt) {
         (false, _) => Verdict::Fail(outcome.findings),
         (true, Some(doubt)) => Verdict::Unknown(doubt),

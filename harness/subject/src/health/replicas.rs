@@ -7,7 +7,8 @@ use checkers::{
     Evidence, Finding, Verdict,
     health::{DIVERGED, NO_RECOVERY},
 };
-use control::Digest;
+use control::{Digest, Layout};
+use history::Nanos;
 
 use super::{
     Digests, Excuses, Judged,
@@ -17,7 +18,7 @@ use super::{
 };
 
 /// Returns the digests that can be compared with each other: those of the same data at the same position.
-fn groups<'a>(digests: impl IntoIterator<Item = &'a Digest>) -> Vec<Vec<&'a Digest>> {
+pub(super) fn groups<'a>(digests: impl IntoIterator<Item = &'a Digest>) -> Vec<Vec<&'a Digest>> {
     let mut groups: BTreeMap<(&str, &str), Vec<&Digest>> = BTreeMap::new();
     for digest in digests {
         let key = (digest.of.as_str(), digest.position.as_str());
@@ -41,6 +42,18 @@ pub fn is_settled(digests: &[Digest]) -> bool {
     let groups = groups(digests);
     let data: BTreeSet<&str> = digests.iter().map(|digest| digest.of.as_str()).collect();
     groups.len() == data.len() && groups.iter().any(|group| group.len() > 1)
+}
+
+/// Returns the groups of several nodes that have given no digest, although another group of their role has. A whole role may have
+/// none, as routers do.
+pub fn unheard<'a>(layout: &'a Layout, digests: &[Digest]) -> Vec<&'a str> {
+    let all = layout.groups().iter();
+    let (heard, silent): (Vec<_>, Vec<_>) =
+        all.partition(|group| digests.iter().any(|it| group.has(&it.node)));
+    let due = silent
+        .into_iter()
+        .filter(|group| group.nodes.len() > 1 && heard.iter().any(|it| it.role == group.role));
+    due.map(|group| group.name.as_str()).collect()
 }
 
 /// Returns the numbers of a position, by which it is ordered. Those after `0x` and around a slash are hexadecimal.
@@ -109,22 +122,31 @@ fn stuck(excuses: &Excuses<'_>, last: &Digests, digests: &[Digest]) -> Outcome {
     outcome
 }
 
-/// Withholds a pass if nodes have differed during the run. A later write may hide that from the last digests.
-fn doubt_earlier(excuses: &Excuses<'_>, outcome: &mut Outcome) {
-    for Digests { at, digests, .. } in &excuses.health.earlier {
-        let due = digests
-            .iter()
-            .filter(|it| excuses.for_divergence(&it.node, *at).is_none());
-        if let Some(group) = groups(due).into_iter().find(|group| differs(group)) {
-            let what = format!(
-                "at {} of {}, {}, but the last digests do not show that",
-                group[0].position,
-                group[0].of,
-                title(&group)
-            );
-            outcome.doubt(UNPROVEN, what, "see the digests in health.jsonl, and in the logs whether the system has repaired the copy");
-        }
-    }
+/// Returns the finding if nodes without an excuse differ in this answer.
+fn diverged(excuses: &Excuses<'_>, answer: &Digests, outcome: &mut Outcome) -> Option<Finding> {
+    let Digests { at, digests, .. } = answer;
+    let due = digests
+        .iter()
+        .filter(|it| excuses.for_divergence(&it.node, *at).is_none());
+    let mut broken = groups(due);
+    // Without a position, a node that differs may only be late.
+    broken.retain(|group| {
+        let overload = answer
+            .overload
+            .as_deref()
+            .filter(|_| group[0].position.is_empty());
+        differs(group) && !outcome.is_overloaded(&title(group), overload)
+    });
+    let (first, others) = broken.split_first()?;
+    Some(Finding {
+        more: others.len() as u64,
+        ..finding(
+            (DIVERGED, "convergent"),
+            title(first),
+            explanation(first, *at),
+            (*at, *at),
+        )
+    })
 }
 
 /// Adds the check `replicas`, if any two nodes could be compared.
@@ -142,7 +164,10 @@ pub(super) fn judge(excuses: &Excuses<'_>, judged: &mut Judged) {
     let is_due = |d: &&Digest| why(d).is_none() && !judged.may_be_down.contains(&d.node);
     let due = Vec::from_iter(digests.iter().filter(is_due).cloned());
     let mut outcome = stuck(excuses, last, &due);
-    doubt_earlier(excuses, &mut outcome);
+    // A later write, or a snapshot from another node, may hide a difference from the last digests.
+    let mut answers = [last].into_iter().chain(&excuses.health.earlier);
+    let found = answers.find_map(|it| diverged(excuses, it, &mut outcome));
+    outcome.findings.extend(found);
     let all = groups(digests);
     let broken = all.iter().filter(|group| differs(group)).flatten();
     if let Some((node, why)) = broken.filter_map(|d| Some((&d.node, excuse(d)?))).next() {
@@ -160,7 +185,11 @@ pub(super) fn judge(excuses: &Excuses<'_>, judged: &mut Judged) {
     }
     let groups = groups(digests.iter().filter(|digest| why(digest).is_none()));
     let (compared, alone): (Vec<_>, Vec<_>) = groups.into_iter().partition(|group| group.len() > 1);
-    if compared.is_empty() && outcome.findings.is_empty() && outcome.doubt.is_none() {
+    // After an error, the digests that there are say nothing about the other groups.
+    if (compared.is_empty() || error.is_some())
+        && outcome.findings.is_empty()
+        && outcome.doubt.is_none()
+    {
         // Without digests and without an error, the nodes hold no replicated data of this workload.
         let apart = (!is_settled(digests) && digests.len() > 1)
             .then(|| "no two nodes were at the same position".to_owned());
@@ -174,16 +203,6 @@ pub(super) fn judge(excuses: &Excuses<'_>, judged: &mut Judged) {
         }
         return;
     }
-    let mut broken = compared.iter().filter(|group| differs(group));
-    outcome.findings.extend(broken.next().map(|group| Finding {
-        more: broken.count() as u64,
-        ..finding(
-            (DIVERGED, "convergent"),
-            title(group),
-            explanation(group),
-            (*at, *at),
-        )
-    }));
     let verdict = match (outcome.findings.is_empty(), outcome.doubt) {
         (false, _) => Verdict::Fail(outcome.findings),
         (true, Some(doubt)) => Verdict::Unknown(doubt),
@@ -227,15 +246,17 @@ fn title(group: &[&Digest]) -> String {
     )
 }
 
-fn explanation(group: &[&Digest]) -> String {
+fn explanation(group: &[&Digest], at: Nanos) -> String {
     let camps = camps(group).into_iter();
     let camps: Vec<String> = camps
         .map(|(digest, nodes)| format!("{}: “{digest}”", nodes.join(" ")))
         .collect();
+    let state = match group[0].position.as_str() {
+        "" => "had all served for three times the recovery time while no client wrote".to_owned(),
+        position => format!("were all at {position}"),
+    };
     format!(
-        "After the final reads, the nodes were all at {}, so they must agree on {}. Their own digests differed each time they \
-         were asked. {}.",
-        group[0].position,
+        "At {at}, the nodes {state}, so they must agree on {}. Their own digests differed each time they were asked. {}.",
         group[0].of,
         camps.join("; ")
     )

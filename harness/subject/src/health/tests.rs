@@ -7,6 +7,7 @@ use reports::NodeLog;
 
 use super::*;
 
+mod audit;
 mod hidden;
 mod narrow;
 
@@ -368,14 +369,14 @@ fn a_run_says_if_its_faults_struck_only_companions() {
 }
 
 #[test]
-fn a_difference_that_a_later_write_hides_is_no_pass() {
+fn a_difference_fails_even_if_the_nodes_agree_later() {
     let after = |first: &str, last: &str| {
         let each = [("3", first), ("4", last)]
             .map(|(at, own)| digests(&[("n1", at, own), ("n2", at, "a")]));
         codes(&judged(terms(), "partition", each.into(), ""))
     };
     assert!(after("a", "a").is_empty());
-    assert_eq!(after("b", "a"), [super::nodes::UNPROVEN]);
+    assert_eq!(after("b", "a"), ["diverged"]);
     assert_eq!(after("b", "b"), ["diverged"]);
 }
 
