@@ -7,6 +7,7 @@
 )]
 
 mod account;
+mod audit;
 mod busybox;
 mod crashes;
 #[expect(

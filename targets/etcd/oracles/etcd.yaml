@@ -19,3 +19,17 @@ removals:
     finding: lost-element
     script: |
       ETCDCTL_API=3 etcdctl --endpoints "http://$ADDRESS:2379" del schism-set --prefix
+  # Changes a value in a copy of one member's database. The member goes on with its open file, so only a restart shows this.
+  value_on_disk:
+    run: [etcd, --workload, register, --set, run.audit=true]
+    finding: diverged
+    script: |
+      ETCDCTL_API=3 etcdctl --endpoints "http://$ADDRESS:2379" put other AAAAAAAAAAAA
+      cd /var/lib/schism-etcd/data/member/snap
+      until grep -q AAAAAAAAAAAA db; do sleep 0.1; done
+      sleep 0.5
+      read -r pid _ </run/schism-etcd.pid
+      kill -STOP "$pid"
+      sed s/AAAAAAAAAAAA/AAAAAABAAAAA/g db >copy
+      kill -CONT "$pid"
+      mv copy db
