@@ -62,7 +62,6 @@ fn refusal(kind: Kind, cluster: &Cluster, system: &dyn System) -> Option<String>
 
 /// Makes an audit in the midst of a run. The caller must have healed its faults, and must let no client work meanwhile. Unless the audit
 /// has [`ended_well`](Audit::ended_well), more steps would only hide what has gone wrong.
-#[expect(dead_code, reason = "no step of a story calls it yet")]
 pub(super) async fn audit(stage: &Stage, clients: &mut dyn AnyClients) -> Result<Audit, Failure> {
     let by = Recovering {
         watch: stage.watch.clone(),

@@ -3,6 +3,7 @@
 
 use std::{
     cell::RefCell,
+    sync::atomic::Ordering,
     time::{Duration, Instant},
 };
 
@@ -157,6 +158,7 @@ impl<'a> Scene<'a> {
         let began = Instant::now();
         match *verb {
             Verb::Look => return self.look(),
+            Verb::Audit => return self.audit(),
             Verb::Calls(count) if is_quiet => {
                 told.calls = self
                     .wish(Wish::Calls(count), &self.callable(nodes), settle)
@@ -219,7 +221,9 @@ impl<'a> Scene<'a> {
         match verb {
             Verb::Load => self.is_loaded = true,
             Verb::Flood => self.flooded = self.callable(nodes),
-            Verb::Settle | Verb::Agree => (self.is_loaded, self.flooded) = (false, Vec::new()),
+            Verb::Settle | Verb::Agree | Verb::Audit => {
+                (self.is_loaded, self.flooded) = (false, Vec::new())
+            }
             _ => {}
         }
         let running = self.callable(&self.director.running());
@@ -313,6 +317,19 @@ impl<'a> Scene<'a> {
         let gone = watch.cluster.on_each(nodes, |node, _| Ok(is_gone(node)));
         let is_gone = gone.into_iter().flatten().any(|is_gone| is_gone);
         !(is_gone || is_whole && watch.differs(&stage.enough))
+    }
+
+    /// Makes an audit. The further workloads rest meanwhile, or the nodes would never meet at one position.
+    fn audit(&self) -> bool {
+        self.stage.further_rest.store(true, Ordering::Relaxed);
+        let audit = self
+            .clients
+            .alone(|stage, clients| Box::pin(super::audit::audit(stage, clients)));
+        self.stage.further_rest.store(false, Ordering::Relaxed);
+        if let Some(why) = health::missed_by(audit.as_slice()) {
+            self.director.progress().miss(why);
+        }
+        audit.is_some_and(|it| it.ended_well)
     }
 
     fn send(&self, nodes: &[usize], errand: Errand) {

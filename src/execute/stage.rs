@@ -1,7 +1,7 @@
 //! What all schedules with a live cluster share: its clients, the injector of faults, the watch on its nodes, and the reasons to end early.
 
 use std::{
-    sync::{Arc, Mutex, OnceLock},
+    sync::{Arc, Mutex, OnceLock, atomic::AtomicBool},
     time::Duration,
 };
 
@@ -28,7 +28,12 @@ use super::{
     together,
     watch::Watch,
 };
-use crate::{config::Config, output::ui::Ui, process::bug_report, recorded::logs};
+use crate::{
+    config::{Config, Schedule},
+    output::ui::Ui,
+    process::bug_report,
+    recorded::logs,
+};
 
 /// The extra time that a phase gets beyond its planned duration. After that time, the phase is stopped.
 pub(super) const SLACK: Duration = Duration::from_secs(30);
@@ -44,6 +49,8 @@ pub(super) struct Stage {
     pub(super) counters: Counters,
     /// Those of each workload.
     pub(super) all_counters: Vec<Counters>,
+    /// While this is on, the further workloads begin no call.
+    pub(super) further_rest: Arc<AtomicBool>,
     pub(super) sifted: Sifted,
     /// The time that the system may take to recover.
     pub(super) settle: Duration,
@@ -105,7 +112,14 @@ impl Stage {
         let clients = together::driven(config.workload.0)?.open(setup())?;
         let (mut further, mut all_counters) = together::open(&config, &ready.beside, &setup)?;
         all_counters.insert(0, counters.clone());
-        further.iter_mut().for_each(|it| it.hush_by(clients.hush()));
+        // A story makes the calls of the first workload itself. Otherwise, all rest together.
+        let further_rest = match config.schedule {
+            Schedule::Story(_) => Arc::default(),
+            _ => clients.hush(),
+        };
+        further
+            .iter_mut()
+            .for_each(|it| it.hush_by(Arc::clone(&further_rest)));
         let watch = watch(&config, &service, (&ready.dir, &ready.cluster, clock), ui);
         let first_fault = FirstFault::default();
         let sides = Sides {
@@ -155,6 +169,7 @@ impl Stage {
             watch,
             counters,
             all_counters,
+            further_rest,
             sifted,
             settle,
             stop,

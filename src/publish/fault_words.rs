@@ -140,6 +140,7 @@ fn order(Told { step, calls, .. }: &Told) -> String {
         }
         Verb::End(Some(kind)) => format!("End the fault {kind}."),
         Verb::End(None) => "End all faults.".to_owned(),
+        Verb::Audit => "End all faults. Kill all nodes and start them again, let each lead in turn, and compare their data.".to_owned(),
         Verb::Look => "Wait until the nodes that run have settled, and read on each.".to_owned(),
         _ => step.to_string(),
     }

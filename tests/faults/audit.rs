@@ -50,3 +50,32 @@ fn only_an_audit_finds_a_server_that_cannot_read_its_own_data_and_that_data_is_k
     let mut files = archive.entries().expect("tar").flatten();
     assert!(files.any(|it| it.path_bytes()[..] == *b"journal" && it.size() > 0));
 }
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn a_story_audits_in_its_midst_while_further_workloads_rest() {
+        let _alone = root::alone(&["etcd", "etcdctl"]);
+        let shell = Shell::new();
+        for manner in ["quiet", "episodes"] {
+            let story = format!(
+                "{{ {manner}: [calls 3, kill follower n1, calls 3, audit, calls 20, wait 1s] }}"
+            );
+            let file = format!(
+                "{{ target: etcd, cluster: {{ lab: 3 }}, workload: register+watch, run: {{ rate: 100/s }}, schedule: {{ story: {story} }} }}"
+            );
+            shell.write("schism.yaml", &file);
+            shell.judged(&["run"]).code(0);
+            let health = shell.records("health.jsonl");
+            let audit = health
+                .iter()
+                .find(|it| it["type"] == "audit")
+                .expect("an audit");
+            for part in ["led", "data", "catalogues"] {
+                assert_eq!(audit[part], json!(["n1", "n2", "n3"]), "{audit}");
+            }
+        }
+    }
+}

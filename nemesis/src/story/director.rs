@@ -637,7 +637,7 @@ impl<W: ?Sized + Fn() -> u64> Director<'_, W> {
             Verb::Heal if step.node.is_none() => self.network.heal(),
             Verb::Heal => self.network.set(links, Rule::Open, None),
             Verb::Wait(time) => self.sleep(time.of(self.failover())),
-            Verb::Settle => self.settle()?,
+            Verb::Settle | Verb::Audit => self.settle()?,
             Verb::Look => self.finish()?,
             Verb::End(kind) => self.end_kind(*kind)?,
             Verb::Grow if self.removed().iter().all(|at| !nodes.contains(at)) => {

@@ -161,6 +161,8 @@ pub enum Verb {
     End(Option<Kind>),
     /// Waits for the operators and until the nodes have settled, and reads those that serve.
     Look,
+    /// Ends all faults. The program then restarts all nodes, lets each lead, and compares them.
+    Audit,
 }
 
 /// The part that a node plays when a step begins.
@@ -198,7 +200,7 @@ pub struct Step {
 }
 
 /// The verbs that no further word belongs to.
-const PLAIN: [Verb; 29] = [
+const PLAIN: [Verb; 30] = [
     Verb::Write,
     Verb::Stop,
     Verb::Kill,
@@ -228,6 +230,7 @@ const PLAIN: [Verb; 29] = [
     Verb::Shrink,
     Verb::Grow,
     Verb::Look,
+    Verb::Audit,
 ];
 
 impl Verb {
@@ -273,6 +276,7 @@ impl Verb {
             Self::Inject(_) => "inject",
             Self::End(_) => "end",
             Self::Look => "look",
+            Self::Audit => "audit",
         }
     }
 
@@ -338,7 +342,10 @@ impl Step {
     /// Returns whether a story that does not say how it is told stays quiet with this step.
     pub(super) fn is_quiet(&self) -> bool {
         self.is_basic()
-            || matches!(self.verb, Verb::Inject(_) | Verb::End(_) | Verb::Look)
+            || matches!(
+                self.verb,
+                Verb::Inject(_) | Verb::End(_) | Verb::Look | Verb::Audit
+            )
             || self.verb == AWAIT && self.moment.is_some()
     }
 
@@ -507,7 +514,9 @@ impl Step {
             ..Self::of(verb(&mut words)?)
         };
         let takes_nodes = match step.verb {
-            Verb::Settle | Verb::Load | Verb::Wait(_) | Verb::End(_) | Verb::Look => false,
+            Verb::Settle | Verb::Load | Verb::Wait(_) | Verb::End(_) | Verb::Look | Verb::Audit => {
+                false
+            }
             Verb::Inject(kind) => FaultSpec::of(kind).fault_mut().aim(ALL),
             _ => true,
         };
