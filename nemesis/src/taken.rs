@@ -52,6 +52,15 @@ impl Progress {
         }
     }
 
+    /// Says why the faults of a step need not take effect.
+    pub(crate) fn waive(&self, step: Option<usize>, why: &str) {
+        let mut all = self.lock();
+        if let Some(step) = step.and_then(|at| all.get_mut(&at)) {
+            step.faults.clear();
+            step.spared = Some(why.to_owned());
+        }
+    }
+
     /// Says why the current step did not do what it says.
     pub fn miss(&self, why: impl Into<String>) {
         if let Some(step) = self.lock().values_mut().next_back() {

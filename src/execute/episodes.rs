@@ -165,6 +165,9 @@ impl<'a> Scene<'a> {
                     .writes;
                 if count > 0 && told.calls.is_empty() {
                     self.director.progress().miss("no call was made");
+                } else if told.calls.len() < count as usize {
+                    let why = format!("it ended after {} calls", told.calls.len());
+                    self.director.progress().spare(why);
                 }
             }
             Verb::Write if is_quiet => {

@@ -35,6 +35,8 @@ pub(super) struct Waiting {
     pub(super) aimed: Option<Aimed>,
     /// The faults that the thread injects, and the verb that ends them.
     pub(super) blows: Option<(Vec<Blow>, Verb)>,
+    /// Whether the thread has begun to inject them.
+    pub(super) has_struck: Arc<AtomicBool>,
     watcher: Watcher,
 }
 
@@ -123,11 +125,14 @@ impl<W: ?Sized> Director<'_, W> {
         injector.arm(trap, &ambush);
         let is_called_off = Arc::new(AtomicBool::new(false));
         let (is_over, own) = (Arc::clone(&is_called_off), blows.clone());
+        let has_struck = Arc::new(AtomicBool::new(false));
+        let strikes = Arc::clone(&has_struck);
         let thread = std::thread::spawn(move || {
             loop {
                 // The last look comes after the end, so that a short wait cannot miss what has happened.
                 let is_last = is_over.load(Ordering::Relaxed);
                 if let Some(there) = injector.lurk(trap, LOOK * u32::from(!is_last)) {
+                    strikes.store(!own.is_empty(), Ordering::Relaxed);
                     let (at, applied) = (injector.now(), strike(&injector, &own));
                     return Some(Sprung { at, there, applied });
                 } else if is_last {
@@ -142,6 +147,7 @@ impl<W: ?Sized> Director<'_, W> {
             cue,
             aimed,
             blows: end.map(|end| (blows, end)),
+            has_struck,
             watcher: Watcher {
                 is_called_off,
                 thread: Some(thread),
@@ -190,12 +196,9 @@ impl<W: ?Sized> Director<'_, W> {
 
     /// Removes the trap of a step that the story will not reach. If it has struck, the end of the run heals that.
     pub(super) fn call_off(&mut self) {
-        if let Some(waiting) = self.waiting.take() {
+        if let Some(mut waiting) = self.waiting.take() {
+            waiting.watcher.end();
             self.injector.disarm(waiting.trap);
-            let trap = waiting.trap;
-            drop(waiting);
-            // The thread may have set it again.
-            self.injector.disarm(trap);
         }
     }
 }

@@ -208,8 +208,14 @@ impl Story {
         };
         let mut tracks: Vec<TrackSpec> = Vec::new();
         // Steps take their options from the first fault of their kind, and `inject` must get them as the user wrote them.
+        let count = |kind| {
+            steps
+                .iter()
+                .filter(|it| it.verb.kind() == Some(kind))
+                .count()
+        };
         let as_written = steps.iter().filter_map(|step| match step.verb {
-            Verb::Inject(kind) => Some(defined(kind, faults)),
+            Verb::Inject(kind) if count(kind) > 1 => Some(defined(kind, faults)),
             _ => None,
         });
         // Each aim costs a look at the nodes, and the nodes of episodes change their names anyway.

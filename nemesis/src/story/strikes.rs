@@ -1,11 +1,15 @@
 //! The faults that a story has the injector carry out: those that last until a later step, and the work of operators.
 
-use std::{sync::Arc, thread::JoinHandle, time::Instant};
+use std::{
+    sync::{Arc, atomic::Ordering},
+    thread::JoinHandle,
+    time::Instant,
+};
 
 use history::{Outcome, fault::FaultId};
 
 use super::{Role, Step, Verb, director::Director, network::heal};
-use crate::{FaultSpec, Injector, Kind, Order, inject::at_once, moment::THERE};
+use crate::{Carried, FaultSpec, Injector, Kind, Order, inject::at_once, moment::THERE};
 
 /// A fault that is in force on a node.
 pub(super) struct Lasting {
@@ -222,15 +226,31 @@ impl<W: ?Sized> Director<'_, W> {
     pub(super) fn work(&mut self, step: &Step) -> Option<FaultId> {
         let (spec, fault) = (step.fault(self.faults)?, self.network.number());
         let seed = self.seed_of(fault);
-        let order = Order::Inject { fault, spec, seed };
-        self.progress().order(self.progress().current(), fault);
+        let (progress, current) = (self.progress().clone(), self.progress().current());
+        progress.order(current, fault);
+        let has_struck = self.waiting.as_ref().map(|it| Arc::clone(&it.has_struck));
+        // Returns whether it has begun.
+        let attempt = move |injector: &Injector| {
+            let outcome = injector.carry_out(&Order::Inject { fault, spec, seed });
+            let is_cut_short = matches!(
+                outcome,
+                Outcome::Info(_)
+                    | Outcome::Ok(Carried::Injected {
+                        verified: false,
+                        ..
+                    })
+            );
+            if is_cut_short && has_struck.is_some_and(|it| it.load(Ordering::Relaxed)) {
+                progress.waive(current, "the next step has struck in the middle of it");
+            }
+            !matches!(outcome, Outcome::Fail(_))
+        };
         match self.shared.filter(|_| !self.is_quiet()).map(Arc::clone) {
             Some(injector) => self.works.push(std::thread::spawn(move || {
-                injector.carry_out(&order);
+                attempt(&injector);
                 heal(&injector, fault)
             })),
-            None if matches!(self.injector.carry_out(&order), Outcome::Fail(_)) => return None,
-            None => self.unfinished = Some((step.clone(), fault)),
+            None => self.unfinished = Some(attempt(self.injector).then(|| (step.clone(), fault))?),
         }
         Some(fault)
     }
