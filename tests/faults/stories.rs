@@ -15,6 +15,7 @@ pub(super) fn tell(shell: &Shell, target: &str, story: &str) -> Ended {
     shell.judged(&["run", "story.yaml"])
 }
 
+const ETCD: &str = "target: etcd\ncluster: { lab: 3 }";
 const ALONE: &str = "target: flawed.yaml\ncluster: { lab: 1 }";
 
 #[test]
@@ -83,8 +84,55 @@ fn a_majority_of_etcd_takes_writes_and_a_store_that_needs_all_nodes_fails() {
     );
 }
 
+#[test]
+#[ignore = "needs root, sshd, nft, FUSE and etcd"]
+fn a_quiet_story_injects_any_fault_and_waits_for_a_file_and_for_a_line() {
+    let _alone = root::alone(&["etcd"]);
+    let shell = Shell::new();
+    let story = "{ quiet: [calls 2, inject packets n2, wait 1ms, end, calls 9, kill there n1 on sync *.wal number 2 at leader, write, \
+                 start n1, wait on log \"became follower\" at n1] }";
+    tell(&shell, ETCD, story).code(0);
+    let (steps, faults) = (shell.records("story.jsonl"), shell.records("faults.jsonl"));
+    assert_eq!(steps.len(), 9);
+    for (step, kind) in [(1, "packets"), (5, "kill")] {
+        let own = faults
+            .iter()
+            .filter(|it| it["fault"] == steps[step]["fault"]);
+        let verified = Vec::from_iter(own.filter(|it| it["step"] == "verify" && it["ok"] == true));
+        assert_eq!(verified[0]["kind"], kind);
+    }
+    let moments = shell.records("faults.jsonl").into_iter().filter_map(|it| {
+        nemesis::Facts::of(&serde_json::from_value(it).expect("an event"))?.moment
+    });
+    assert_eq!(Vec::from_iter(moments), ["sync *.wal"]);
+}
+
 mod nightly {
     use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft and etcd"]
+    fn a_replacement_and_a_struck_chore_pass_and_a_moment_that_never_comes_does_not() {
+        let _alone = root::alone(&["etcd"]);
+        tell(&Shell::new(), ETCD, "[calls 2, replace follower]").code(0);
+        let story =
+            "[calls 3, chore defragment n1, kill on rename member/snap/* at n1, write, start]";
+        tell(&Shell::new(), ETCD, story).code(0);
+        let shell = Shell::new();
+        let story = "[calls 2, write, kill n2 on log nonsense within 1ms]";
+        shell.write(
+            "story.yaml",
+            &format!("{ETCD}\nschedule: {{ story: {story} }}"),
+        );
+        shell.schism(&["run", "story.yaml"]).code(3);
+        let account: Vec<serde_json::Value> =
+            serde_json::from_str(&read(&shell, "account.json")).expect("JSON");
+        let missed = account.iter().filter(|it| it["state"] == "missed");
+        assert_eq!(
+            Vec::from_iter(missed.map(|it| &it["name"])),
+            ["3 `kill n2 on log nonsense within 1ms`"]
+        );
+    }
 
     #[test]
     #[ignore = "needs root, sshd, nft and python3"]
