@@ -1,13 +1,24 @@
 target: { adapter: zookeeper, version: 3.10.0 }
 cluster: { lab: 3 }
 workload: set
-repeat: 3  # seen in 2 of 2
-run: { time: 50s, rate: 300/s }
+repeat: 3  # seen in 5 of 5
+run: { settle: 60s }
 schedule:
-  script:
-    - { at: 2s, inject: { kill: { at: [n3] } }, for: 16s }
-    - { at: 4s, inject: { kill: { at: [n2] } }, for: 1s }
-    - { at: 14s, inject: { kill: { at: [n1] } }, for: 14s }
-    - { at: 15s, on: { file: "version-#/currentEpoch.tmp", op: rename, node: n3, within: 12s, anyway: true }, inject: { kill: { at: [n2] } }, for: 25s }
-    - { at: 27s, on: { file: "version-#/snapshot.#", op: first-write, node: n3, within: 12s, anyway: true }, inject: kill, for: 1s }
+  story:
+    - calls 5
+    # n3 misses so many writes that it needs a snapshot. For that, n2 must have begun another log file, as it does at a restart.
+    - kill n3
+    - kill n2
+    - start n2
+    - calls 600
+    # n3 gets it from n2, in an epoch that n1 misses, and no transaction follows.
+    - kill n1
+    - start n3
+    - kill n2 on rename version-#/currentEpoch.tmp at n3 anyway
+    # n3 is elected, and dies while it writes that file again.
+    - start n1
+    - kill n3 on first-write version-#/snapshot.# at n3 anyway
+    # It has the newest epoch, so it is elected again.
+    - start n3
+    - start n2
 # schism repro looks for lost-element
