@@ -181,17 +181,10 @@ impl Config {
     /// Returns the key of a value that does not fit the schedule, and the reason.
     pub(super) fn misfit(&self) -> Option<(&'static str, String)> {
         let (kinds, time, workload) = (self.faults.kinds(), self.run.time.0, self.workload.0);
-        let steps = self
-            .schedule
-            .story()
-            .and_then(Story::steps)
-            .unwrap_or_default();
-        let is_written = |kind: &Kind| steps.iter().any(|it| it.verb.kind() == Some(*kind));
-        let has_only = |allowed: &[Kind]| {
-            kinds
-                .iter()
-                .all(|kind| allowed.contains(kind) || is_written(kind))
-        };
+        // Beside written steps, `faults` only has their options.
+        let is_written = self.schedule.story().and_then(Story::steps).is_some();
+        let has_only =
+            |allowed: &[Kind]| is_written || kinds.iter().all(|kind| allowed.contains(kind));
         let lab = self
             .cluster
             .lab
@@ -242,17 +235,14 @@ impl Config {
             ),
             Schedule::Story(story) if story.has_episodes() => {
                 let why = format!(
-                    "episodes take only {}, and what a written step injects",
+                    "episodes take only {}",
                     EPISODE_KINDS.map(Kind::word).join(", ")
                 );
                 bad("faults", &why).filter(|_| !has_only(&EPISODE_KINDS))
             }
             Schedule::Story(_) if !has_only(&KINDS) => bad(
                 "faults",
-                &format!(
-                    "a story takes only {}, and what a written step injects",
-                    KINDS.map(Kind::word).join(", ")
-                ),
+                &format!("a story takes only {}", KINDS.map(Kind::word).join(", ")),
             ),
             Schedule::Story(_) if !can_be_read(workload) => bad(
                 "workload",
