@@ -48,8 +48,9 @@ pub(super) fn serve(mut ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure
     let data = system.data_files().filter(|_| is_lab);
     let spec = ready.config.schedule.live().cloned().unwrap_or_default();
     let asked = (&spec, &ready.config.faults);
-    let sight = Sight::find(
+    let sight = Sight::find_also(
         asked,
+        ready.config.schedule.story(),
         &cluster,
         &*system,
         &mut ready.capabilities,

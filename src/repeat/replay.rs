@@ -12,7 +12,7 @@ use files::secrets::BLOT;
 use history::Nanos;
 use nemesis::{
     Cue, Filesystem, Kind, Line, Time, Trigger,
-    story::{Step, Story, Told},
+    story::{Step, Told},
 };
 use reports::{
     FindingEntry, VerdictFile,
@@ -35,7 +35,7 @@ use super::{
 use crate::{
     args::RunArgs,
     cause::{Cause, Need},
-    config::{Config, Layers, Origin, Schedule},
+    config::{Config, Layers, Origin},
     execute,
     output::terminal::Terminal,
     process::signals::Signals,
@@ -303,10 +303,7 @@ impl Replay {
 
     /// Returns the steps, if the run is a story that lists them.
     pub(crate) fn story(&self) -> Option<Vec<Step>> {
-        match self.config().ok()?.schedule {
-            Schedule::Story(Story::Written(steps)) => Some(steps),
-            _ => None,
-        }
+        Some(self.config().ok()?.schedule.story()?.steps()?.to_vec())
     }
 
     /// Makes the run a story with these steps.

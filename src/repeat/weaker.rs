@@ -133,6 +133,14 @@ pub(super) fn of_story(story: &[Step], need: &Need) -> Vec<(Option<&'static str>
         None,
         story.iter().filter(|it| !is_it(it)).cloned().collect(),
     )];
+    if !need.at.is_empty() {
+        let mut steps = story.to_vec();
+        for step in steps.iter_mut().filter(|it| is_it(it)) {
+            step.moment = None;
+            step.role.take_if(|it| *it == nemesis::story::Role::There);
+        }
+        all.push((Some("without waiting for its moment"), steps));
+    }
     match need.fault {
         Kind::LoseUnsynced => all.push((Some(KILL), replaced(Verb::Kill))),
         Kind::Kill => all.push((
