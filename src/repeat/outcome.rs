@@ -162,11 +162,15 @@ impl Outcome {
             .iter()
             .any(|it| it.verdict == reports::Conclusion::Unknown);
         outcome.faults = verdict.faults.injected;
-        let injected = record.faults.iter().filter(|it| it.injected.is_some());
+        let drawn = record
+            .faults
+            .iter()
+            .filter(|it| !subject::health::Audit::has_injected(it.id));
+        let injected = drawn.clone().filter(|it| it.injected.is_some());
         outcome.kinds = injected.map(|it| it.kind.clone()).collect();
         outcome.account = subject::account::read(dir.path())?.unwrap_or_default();
         let companions = Health::read(dir.path())?.companions;
-        for fault in record.faults.iter().filter(|it| it.took_effect()) {
+        for fault in drawn.filter(|it| it.took_effect()) {
             let spares_members = fault.nodes.iter().all(|it| companions.contains(it));
             outcome.of_companions += u64::from(spares_members && !fault.nodes.is_empty());
             *outcome.strikes.entry(fault.kind.clone()).or_default() += 1;

@@ -214,7 +214,10 @@ pub(crate) fn judge_with<O: Codec>(
                 let last = meta.phases.final_reads.map(|window| window.from);
                 coverage = coverage.changes(changes).final_reads_from(last);
                 if !meta.faults.is_empty() {
-                    coverage = coverage.faults(faults.clone()).at_work(at_work);
+                    let asked = faults
+                        .iter()
+                        .filter(|it| !health::Audit::has_injected(it.id));
+                    coverage = coverage.faults(asked.cloned().collect()).at_work(at_work);
                     if health.account.is_none() {
                         coverage = coverage.script(scripted(&meta.config));
                     }

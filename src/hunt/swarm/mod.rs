@@ -492,6 +492,10 @@ impl Swarm {
         let (nodes, workload) = (stress.nodes, layers.config()?.workload.0);
         let is_known = now.known.is_any || now.known.workloads.contains(workload);
         self.put(layers, "run.fail_fast", !is_known)?;
+        let may_kill = self.is_free("faults") || self.config.faults.kinds().contains(&Kind::Kill);
+        if may_kill && manner != Manner::Contention && setup.survives_audit(stress) {
+            self.put(layers, "run.audit", true)?;
+        }
         if matches!(manner, Manner::Story | Manner::Replication) {
             return self.story(deck, now, (manner, setup, stress), layers);
         }
