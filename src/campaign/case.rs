@@ -19,8 +19,6 @@ pub(crate) struct Case {
     pub(crate) case: String,
     /// The name of the fault set: `partition+kill`.
     pub(crate) faults: String,
-    /// The name of the workload.
-    pub(crate) workload: &'static str,
     /// The kinds of fault.
     pub(crate) kinds: Vec<String>,
     /// The seeds to run.
@@ -191,7 +189,6 @@ pub(crate) fn checked(
     Ok(Case {
         case,
         faults: safe_name(faults),
-        workload: config.workload.0,
         kinds,
         draws,
         config,

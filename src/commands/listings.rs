@@ -273,7 +273,7 @@ pub(crate) fn cases(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failur
         let line = format!(
             "{:<names$}  {} on {:<targets$}  {seeds}, {:?} each",
             case.name(),
-            case.workload,
+            case.config.workloads_text(),
             target(case),
             case.config.duration(),
         );
@@ -287,7 +287,7 @@ pub(crate) fn cases(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failur
 
 fn case_as_json(case: &Case) -> Value {
     json!({
-        "name": case.name(), "case": case.case, "faults": case.faults, "workload": case.workload,
+        "name": case.name(), "case": case.case, "faults": case.faults, "workload": case.config.workloads_text(),
         "target": case.config.target.adapter, "kinds": case.kinds,
         "seeds": case.draws.iter().map(ToString::to_string).collect::<Vec<_>>(),
         "seconds": case.config.duration().as_secs_f64(),

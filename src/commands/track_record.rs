@@ -173,7 +173,7 @@ fn case_runs(release: String, config: &Path, case: &Case, entries: &[&Entry]) ->
         release,
         case: markdown(&case.case),
         settings: markdown(&settings(case)),
-        workload: case.workload.to_owned(),
+        workload: case.config.workloads_text(),
         faults: markdown(&case.faults),
         found: found.join(", "),
         failed: count(Ending::Fail),

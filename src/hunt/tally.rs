@@ -248,7 +248,8 @@ impl Tally {
             began,
             seconds: outcome.took.as_secs_f64(),
             what: plan.what_with(&outcome.verified),
-            workload: plan.workload.to_owned(),
+            workload: (plan.layers.config())
+                .map_or(plan.workload.to_owned(), |it| it.workloads_text()),
             verdict: outcome.verdict,
             why: Vec::from_iter(
                 [outcome.why.clone()]

@@ -9,6 +9,7 @@ use crate::{
     account::{Account, by_reason},
     escape::{PROSE, inert},
     number::{count, grouped},
+    together::AND,
 };
 
 /// What was possible in a hunt, and the work of its clusters that gave a verdict.
@@ -108,10 +109,10 @@ impl Hunt {
             return Vec::new();
         };
         let judged = self.clusters.iter().filter(|it| it.verdict.has_verdict());
-        let judged = BTreeSet::from_iter(judged.map(|it| &it.workload));
-        let tried = BTreeSet::from_iter(self.clusters.iter().map(|it| &it.workload));
+        let judged = BTreeSet::from_iter(judged.flat_map(|it| it.workload.split(AND)));
+        let tried = BTreeSet::from_iter(self.clusters.iter().flat_map(|it| it.workload.split(AND)));
         let mut workloads = tried.clone();
-        workloads.extend(&covered.workloads);
+        workloads.extend(covered.workloads.iter().map(String::as_str));
         let injected = BTreeSet::from_iter(self.clusters.iter().flat_map(|it| &it.kinds));
         let mut kinds = injected.clone();
         kinds.extend(covered.kinds.iter().filter(|it| *it.1).map(|it| it.0));

@@ -10,6 +10,7 @@ use kit::Version;
 use reports::{
     across::{Baseline, Fingerprint},
     hunt::{Hunt, Standing},
+    together::AND,
 };
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -203,7 +204,9 @@ impl CaseRuns {
 impl Hunted {
     fn of(hunt: &Hunt) -> Self {
         let judged = Vec::from_iter(hunt.clusters.iter().filter(|it| it.verdict.has_verdict()));
-        let workloads = judged.iter().map(|it| it.workload.clone());
+        let workloads = judged
+            .iter()
+            .flat_map(|it| it.workload.split(AND).map(str::to_owned));
         let found = hunt.bugs.iter().map(|bug| Found {
             id: bug.id.clone(),
             title: bug.title.clone(),
@@ -242,7 +245,8 @@ impl Tried {
         self.versions.extend(number(&runs.release));
         if runs.judged() > 0 {
             self.runs += runs.judged();
-            self.workloads.insert(runs.workload.clone());
+            self.workloads
+                .extend(runs.workload.split(AND).map(str::to_owned));
             let faults = runs.faults.split('+').filter(|fault| *fault != "none");
             self.faults.extend(faults.map(str::to_owned));
         }
