@@ -571,7 +571,7 @@ impl Swarm {
         if !config.has_own_lab()
             || !self.is_free(SILENT)
             || !config.faults.kinds().iter().any(loses_power)
-            || !notices && !(is_patient && self.is_free("run.settle"))
+            || !(notices || is_patient && self.is_free("run.settle"))
             || deck.visit("power loss", "any").is_multiple_of(2)
         {
             return Ok(());
