@@ -344,7 +344,13 @@ impl Layers {
         let mut layers = self.with_target_defaults();
         let unset = secrets::resolve(&mut layers.tree);
         let config = Config::deserialize(&layers.tree);
-        let mut config = config.map_err(|e| Failure::usage(said(&e.to_string())))?;
+        let mut config = config.map_err(|e| {
+            Failure::usage(
+                layers
+                    .without_value()
+                    .unwrap_or_else(|| said(&e.to_string())),
+            )
+        })?;
         layers.check_options(&mut config.target)?;
         let read = config.target.read_urls(target_of(&layers.tree));
         read.map_err(|why| {
@@ -359,6 +365,20 @@ impl Layers {
         (config.origins, config.file) = (layers.origins, layers.file);
         config.source = NodeSource::of(&config);
         Ok(config)
+    }
+
+    /// Names a key that needs a value and has none. The check of a file's text takes that for an empty string.
+    fn without_value(&self) -> Option<String> {
+        self.origins.iter().find_map(|(path, origin)| {
+            let value = path.split('.').try_fold(&self.tree, Value::get)?;
+            let alone = path
+                .rsplit('.')
+                .fold(value.as_null().map(|()| Value::Null)?, |value, key| {
+                    Value::Mapping(Mapping::from_iter([(key.into(), value)]))
+                });
+            let why = Config::deserialize(&alone).err();
+            why.map(|_| format!("{origin}: {path}: this key has no value"))
+        })
     }
 
     /// Returns the source of the value at this path.

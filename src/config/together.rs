@@ -124,6 +124,11 @@ mod tests {
         for (yaml, named) in [
             ("workload: bank+bank", "twice"),
             ("workload: bank+", "``"),
+            ("workload:", "x.yaml: workload: "),
+            (
+                "workloads: { command: { run: } }",
+                "x.yaml: workloads.command.run: ",
+            ),
             ("workload: [bank, lock]", "register+set-full"),
             ("{ workload: bank+lock, schedule: crashes }", "`crashes`"),
             (
