@@ -98,7 +98,7 @@ mod tests {
 
     #[test]
     fn a_users_program_is_never_steered_and_takes_none_of_the_rate() {
-        let mix = "workload: command+register, schedule: story, run: { rate: 80/s }";
+        let mix = "workload: command+register, schedule: story, faults: kill, run: { rate: 80/s }";
         assert!(
             config(&format!("{{ {mix} }}"))
                 .unwrap_err()

@@ -17,5 +17,5 @@ awk '{ weight = $1 < $2 * 512 ? $1 : $2 * 512; sub(/^[0-9]+ [0-9]+ /, ""); print
   awk -v most="$2" -v rest="$work/copy/LEFT-OUT.txt" '{ sum += $1; sub(/^[0-9]+ /, ""); if (sum > most + 0) print >rest; else print }' >"$work/taken"
 lenient xargs -r -d '\n' cp -P -p --parents --sparse=always -t "$work/copy" -- <"$work/taken"
 archive=$(mktemp)
-(cd "$work/copy" && ls -A | tar --sparse --verbatim-files-from -cf "$archive" -T -)
+(cd "$work/copy" && find . -mindepth 1 -maxdepth 1 -printf '%P\0' | sort -z | tar --sparse --null -cf "$archive" -T -)
 echo "$archive"

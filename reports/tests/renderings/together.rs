@@ -9,7 +9,10 @@ fn joined(mut all: Vec<Report>) -> Report {
     let (mut levels, mut earlier) = (Vec::new(), None);
     for (report, name) in all.iter_mut().zip(["register", "lock", "watch"]) {
         report.meta.workload = name.to_owned();
-        together::set_apart(report, &["coverage".to_owned()], earlier);
+        let mut of_nodes = fixture::passing().checks.remove(0);
+        of_nodes.name = "nodes".to_owned();
+        report.checks.push(of_nodes);
+        together::set_apart(report, &["nodes".to_owned()], earlier);
         *earlier.get_or_insert(0) += report.findings.len();
         levels.push((name.to_owned(), "linearizable".to_owned()));
     }
@@ -43,7 +46,7 @@ fn the_worst_verdict_counts_and_shared_checks_are_there_once() {
             report
                 .checks
                 .iter()
-                .filter(|it| it.name.ends_with("coverage"))
+                .filter(|it| it.name.ends_with("nodes"))
                 .count(),
             1
         );

@@ -20,7 +20,7 @@ use nemesis::Time;
 use serde::{Deserialize, Serialize};
 use workloads::{Checks, Workload, reading::Assumed};
 
-use self::op::{Call, Op};
+pub use self::op::{Call, Ended, Op};
 use crate::{Subject, settings::Settings};
 
 /// The name of the workload.

@@ -13,11 +13,14 @@ pub(super) const FUNCTIONS: [&str; 5] = [
     "last-check",
 ];
 
+/// The starts of a user's commands.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Op;
+pub struct Op;
 
+/// What was started or seen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Call {
+#[non_exhaustive]
+pub enum Call {
     /// The check before the load. It ran before the run's clock began, so it takes no time.
     FirstCheck,
     /// The time in which the load is started again and again.
@@ -43,7 +46,7 @@ impl Call {
 /// How a command has ended. A call that is no command has the default.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Ended {
+pub struct Ended {
     /// The exit status, or `None` if schism has stopped the command.
     pub(super) status: Option<u8>,
     /// The end of its standard output and standard error.
