@@ -61,7 +61,7 @@ mod nightly {
         let shell = Shell::new();
         for manner in ["quiet", "episodes"] {
             let story = format!(
-                "{{ {manner}: [calls 3, kill follower n1, calls 3, audit, calls 20, wait 1s] }}"
+                "{{ {manner}: [calls 3, kill follower n1, calls 3, read, wait 1s, audit, calls 20] }}"
             );
             let file = format!(
                 "{{ target: etcd, cluster: {{ lab: 3 }}, workload: register+watch, run: {{ rate: 100/s }}, schedule: {{ story: {story} }} }}"
