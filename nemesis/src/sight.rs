@@ -45,8 +45,9 @@ impl Sight {
         capabilities: &mut Capabilities,
         exe: &Path,
     ) -> Result<Self, String> {
-        let searches =
-            matches!(schedule.arrangement, Arrangement::Search(_)) && !faults.0.is_empty();
+        let searches = (matches!(schedule.arrangement, Arrangement::Search(_))
+            || story.is_some_and(|it| it.moments().is_some()))
+            && !faults.0.is_empty();
         let forgets = |fault: &FaultSpec| match fault {
             FaultSpec::LoseUnsynced(loss) => {
                 loss.survive.contains(&Survive::NoNames) || searches && loss.survive.is_empty()

@@ -274,7 +274,11 @@ impl Hunt {
             0 if !self.lacks().is_empty() => ", but too little was tested",
             _ => "",
         };
-        inert(&format!("{}{until}", found.trim()), PROSE)
+        let tour = match self.covered.iter().any(|it| it.tour_ran_out) {
+            true => "; the budget ended before the tour did",
+            false => "",
+        };
+        inert(&format!("{}{until}{tour}", found.trim()), PROSE)
     }
 
     /// Returns the groups of excused failures, or else those of lines in logs.

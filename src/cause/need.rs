@@ -102,6 +102,9 @@ impl Need {
 
     /// Returns the fault of a step of a story.
     pub(crate) fn of_step(step: &Step) -> Option<Self> {
+        if let Some((kind, facts)) = step.verb.kind().zip(step.facts()) {
+            return Some(Self::of(kind, facts));
+        }
         let how = match &step.verb {
             Verb::Release(_) | Verb::Drip | Verb::Trickle(_) => {
                 return Some(Self::new(Kind::Partition, "late"));

@@ -18,6 +18,7 @@ run:
   rate: 1000/s           # calls to start per second, or unlimited; several workloads share them
   reads: 0.5             # the share of reads in register, set-full, counter and bank, and of read steps in transactions
   op_timeout: 5s
+  impatient: 0s          # unless 0s, every other client of a node gives up its calls after this time, and only the others wait for op_timeout
   settle: 15s            # how long the cluster may take to recover after all faults are healed
   seed: random
   fail_fast: false       # stop the clients at the first violation seen during the run

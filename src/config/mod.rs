@@ -55,7 +55,7 @@ pub(crate) use self::{
     paths::read_adapter,
     schedule::{CRASHES, STORY, SWEEP, Schedule, Sweep, can_be_read},
     sources::{EntryOf, Sources},
-    suited::{FOR_CRASHES, FOR_EPISODES, FOR_STORIES},
+    suited::{FOR_CRASHES, FOR_EPISODES},
     supervised::SupervisedConfig,
     values::{Rate, Secret, SeedChoice},
 };
@@ -359,6 +359,8 @@ pub(crate) struct RunConfig {
     pub(crate) reads: workloads::Reads,
     /// How long a call may take before its outcome counts as unknown.
     pub(crate) op_timeout: Time,
+    /// The shorter time after which every other client gives up a call, or zero.
+    pub(crate) impatient: Time,
     /// How long the cluster may take to recover after everything is healed.
     pub(crate) settle: Time,
     /// The seed of all random decisions.
@@ -592,7 +594,7 @@ mod tests {
         assert_eq!(
             complaint("version: 1\nrun:\n  tyme: 5s\n"),
             "DIR/x.yaml:3:3: run: unknown key `tyme`; did you mean `time`?\n\n  3 |   tyme: 5s\n    |   ^\n\n\
-             keys here: time, concurrency, rate, reads, op_timeout, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns, availability, long_after, filesystem, write_back, synced_start, silent_power, residents, optional_steps, audit"
+             keys here: time, concurrency, rate, reads, op_timeout, impatient, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns, availability, long_after, filesystem, write_back, synced_start, silent_power, residents, optional_steps, audit"
         );
     }
 

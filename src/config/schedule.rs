@@ -132,7 +132,8 @@ impl Schedule {
 
     /// Returns whether the faults go on after a crash, whatever else is asked for.
     pub(crate) fn goes_on(&self) -> bool {
-        self.search().is_some_and(|search| search.goes_on)
+        let moments = self.story().and_then(Story::moments);
+        self.search().or(moments).is_some_and(|it| it.goes_on)
     }
 
     /// Returns whether a crash ends the faults.
@@ -162,6 +163,11 @@ impl Config {
     pub(crate) fn has_residents(&self) -> bool {
         let needs = self.schedule.has_episodes() || self.schedule.crashes().is_some();
         cfg!(feature = "agent") && self.has_own_lab() && (needs || self.run.residents)
+    }
+
+    /// Returns whether faults come so quickly that the residents' word stands for probes, and the ledger stays in memory.
+    pub(crate) fn is_brisk(&self) -> bool {
+        self.has_residents() && self.schedule.has_episodes()
     }
 
     /// Returns the pace of the servers, unless it is the normal one.
@@ -233,9 +239,10 @@ impl Config {
                 "run.filesystem",
                 "the schedule `crashes` builds its states with the simulated disk",
             ),
+            Schedule::Story(story) if story.takes_any_fault() => None,
             Schedule::Story(story) if story.has_episodes() => {
                 let why = format!(
-                    "episodes take only {}",
+                    "without the tactic `random`, episodes take only {}",
                     EPISODE_KINDS.map(Kind::word).join(", ")
                 );
                 bad("faults", &why).filter(|_| !has_only(&EPISODE_KINDS))

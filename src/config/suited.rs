@@ -14,7 +14,7 @@ pub(crate) const FOR_CRASHES: [(&str, &str); 3] = [
     ("run.concurrency", "2n"),
 ];
 /// The defaults for a story. It makes its own reads, and one call at a time.
-pub(crate) const FOR_STORIES: [(&str, &str); 3] = [
+const FOR_STORIES: [(&str, &str); 3] = [
     ("faults", "terminate,kill"),
     ("run.concurrency", "1n"),
     ("run.op_timeout", "2s"),

@@ -128,7 +128,7 @@ fn successor(stage: &Stage) -> Result<Injector, Failure> {
     };
     Ok(watch
         .with_plain_faults(deadman)?
-        .with_residents(config.has_residents()))
+        .with_residents(config.is_brisk()))
 }
 
 /// Why an audit ends early.

@@ -20,9 +20,15 @@ use subject::{
 };
 
 use super::{heal::seen, overload::Waits, patience::PATIENCE, stage::Stage, story::Clients};
+use crate::config::Rate;
 
 /// How long the nodes are waited for while others are absent, if the system makes no promise for that case.
 const GLANCE: Duration = Duration::from_secs(2);
+
+/// In a system that names no leader, a write that succeeds sooner after a cut has not waited for a failover.
+const AT_ONCE: Duration = Duration::from_millis(200);
+/// The least and the most that then stands for the time of one.
+const HANG: (Duration, Duration) = (Duration::from_millis(500), Duration::from_millis(1500));
 
 /// The time between two looks for an answer.
 const BEAT: Duration = Duration::from_millis(1);
@@ -203,7 +209,11 @@ impl<'a> Scene<'a> {
                 if taken.is_none() {
                     self.director.progress().miss("no write succeeded");
                 }
-                self.director.measured(taken);
+                let names_none = self.stage.watch.system.primaries().is_none();
+                match taken.filter(|it| names_none && *it < AT_ONCE && !is_quiet) {
+                    Some(_) => self.director.measured_without_leader(self.hang(nodes)),
+                    None => self.director.measured(taken),
+                }
             }
             Verb::Write | Verb::Agree => {
                 return self.demand(
@@ -213,7 +223,7 @@ impl<'a> Scene<'a> {
                 );
             }
             Verb::Settle if is_quiet => return self.writes(&present, settle),
-            Verb::Settle => return self.lack(&self.director.running(), true, settle).is_none(),
+            Verb::Settle => return self.settles(),
             _ => {}
         }
         true
@@ -221,11 +231,24 @@ impl<'a> Scene<'a> {
 
     /// Keeps up the load that steps have asked for.
     fn steer(&mut self, verb: &Verb, nodes: &[usize]) {
+        let rest = |rests| self.stage.further_rest.store(rests, Ordering::Relaxed);
         match verb {
-            Verb::Load => self.is_loaded = true,
-            Verb::Flood => self.flooded = self.callable(nodes),
-            Verb::Settle | Verb::Agree | Verb::Audit => {
-                (self.is_loaded, self.flooded) = (false, Vec::new())
+            Verb::Load | Verb::Steady => {
+                let gap = match self.stage.config.rate_of_each() {
+                    Rate::PerSecond(rate) => Duration::try_from_secs_f64(1.0 / rate).ok(),
+                    Rate::Unlimited => Some(Duration::ZERO),
+                };
+                self.helm().pace(gap.filter(|_| *verb == Verb::Steady));
+                self.is_loaded = gap.is_some() || *verb == Verb::Load;
+                rest(false);
+            }
+            Verb::Flood => {
+                self.flooded = self.callable(nodes);
+                rest(false);
+            }
+            Verb::Settle | Verb::Agree | Verb::Audit | Verb::Quiet => {
+                (self.is_loaded, self.flooded) = (false, Vec::new());
+                rest(*verb == Verb::Quiet);
             }
             _ => {}
         }
@@ -239,6 +262,42 @@ impl<'a> Scene<'a> {
         );
         self.helm()
             .load(if self.is_loaded { running } else { Vec::new() });
+    }
+
+    /// Returns for how long the writes to the other nodes hang, which are cut off from these.
+    fn hang(&self, nodes: &[usize]) -> Duration {
+        let mut others = self.director.running();
+        others.retain(|at| !nodes.contains(at));
+        let (others, began) = (self.stage.callable(&others, &[]), Instant::now());
+        self.helm().listen();
+        let ask = || {
+            others
+                .iter()
+                .for_each(|node| self.helm().send(*node, Errand::Write))
+        };
+        self.insist(HANG.1, ask, || {
+            others
+                .iter()
+                .all(|node| self.helm().replies(*node).refused > 0)
+        });
+        began.elapsed().clamp(HANG.0, HANG.1)
+    }
+
+    /// Waits until the cluster is well after an episode. A server whose end does not end the run is started again.
+    fn settles(&self) -> bool {
+        let (stage, all) = (self.stage, self.director.running());
+        let revive = || stage.injector.revive_all(&|| stage.enough.is_stopped());
+        if !self.writes(&all, GLANCE) && revive().is_none() {
+            return false;
+        }
+        let has_all_read = || !self.all_read || self.unread(&all, GLANCE).is_none();
+        if !has_all_read() && revive().is_none() {
+            return false;
+        }
+        match self.lack(&all, true, stage.settle) {
+            None => true,
+            Some(_) => revive() > Some(0) && self.lack(&all, true, stage.settle).is_none(),
+        }
     }
 
     fn callable(&self, nodes: &[usize]) -> Vec<usize> {
@@ -461,7 +520,17 @@ impl<'a> Scene<'a> {
         {
             return Some(Lack::Health);
         }
-        let mut first = None;
+        // Amid the calls of further workloads, the nodes would never meet at one position.
+        let has_rested = self.stage.further_rest.swap(true, Ordering::Relaxed);
+        let lack = self.lack_of_data(nodes, began, within);
+        self.stage.further_rest.store(has_rested, Ordering::Relaxed);
+        lack
+    }
+
+    /// Waits for the digests of these nodes, until `within` after the time at which the wait for the cluster `began`.
+    fn lack_of_data(&self, nodes: &[usize], began: Instant, within: Duration) -> Option<Lack> {
+        let watch = &self.stage.watch;
+        let (all, mut first) = (watch.cluster.nodes(), None);
         loop {
             let digests = match watch.system.replicas()?.digests(&watch.cluster) {
                 Ok(digests) => digests,

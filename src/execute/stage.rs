@@ -109,7 +109,7 @@ impl Stage {
             sifted: sifted.clone(),
             past: None,
         };
-        let clients = together::driven(config.workload.0)?.open(setup())?;
+        let mut clients = together::driven(config.workload.0)?.open(setup())?;
         let (mut further, mut all_counters) = together::open(&config, &ready.beside, &setup)?;
         all_counters.insert(0, counters.clone());
         // A story makes the calls of the first workload itself. Otherwise, all rest together.
@@ -120,6 +120,14 @@ impl Stage {
         further
             .iter_mut()
             .for_each(|it| it.hush_by(Arc::clone(&further_rest)));
+        let impatient = config.run.impatient.0;
+        for it in further
+            .iter_mut()
+            .chain([&mut clients])
+            .filter(|_| !impatient.is_zero())
+        {
+            it.make_impatient(impatient);
+        }
         let watch = watch(&config, &service, (&ready.dir, &ready.cluster, clock), ui);
         let first_fault = FirstFault::default();
         let sides = Sides {
@@ -129,7 +137,7 @@ impl Stage {
             in_force: Mutex::default(),
             first: Arc::clone(&first_fault),
         };
-        let is_brisk = config.has_residents() && config.schedule.has_episodes();
+        let is_brisk = config.is_brisk();
         let injector = injector(
             &watch,
             ready.capabilities,

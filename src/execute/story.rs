@@ -3,7 +3,10 @@
 
 mod clients;
 
-use std::{sync::Arc, time::Instant};
+use std::{
+    sync::{Arc, atomic::Ordering},
+    time::Instant,
+};
 
 use nemesis::{
     Coverage, Switch,
@@ -121,6 +124,8 @@ fn tell(
     }
     // The end of the run tries again, and reports what stays.
     let _ = scene.director.close();
+    scene.director.review(!stage.stop.is_stopped());
+    stage.further_rest.store(false, Ordering::Relaxed);
     if let Some(coverage) = scene.director.coverage() {
         watch.dir.write_json(Coverage::FILE, &coverage)?;
     }

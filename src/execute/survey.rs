@@ -29,6 +29,8 @@ pub(crate) struct Survey {
     pub(crate) releases: BTreeMap<String, String>,
     /// The names of the nodes: those of all roles, but not the companions of a Compose file.
     pub(crate) nodes: Vec<String>,
+    /// The number of groups of several nodes with a leader each, if the nodes have roles.
+    pub(crate) led_groups: usize,
     /// The kinds of fault that can be injected.
     pub(crate) faults: Vec<Kind>,
     /// The reason for each of the other kinds.
@@ -46,6 +48,8 @@ pub(crate) struct Survey {
 pub(crate) struct Abilities {
     /// The workloads that it serves.
     pub(crate) workloads: Vec<String>,
+    /// The pairs of them that cannot run at once.
+    pub(crate) rivals: BTreeSet<(String, String)>,
     /// Whether it names its leader.
     pub(crate) leader: bool,
     /// The names of its chores.
@@ -78,8 +82,16 @@ impl Abilities {
                     .processes()
                     .is_some_and(|it| it.as_daemon(node).is_some())
         };
+        let workloads = service.workloads();
+        let pairs = workloads
+            .iter()
+            .flat_map(|one| workloads.iter().map(move |other| (*one, *other)));
+        let rivals = pairs.filter(|(one, other)| !service.keeps_apart(one, other));
         Self {
-            workloads: service.workloads().into_iter().map(Into::into).collect(),
+            rivals: rivals
+                .map(|(one, other)| (one.to_owned(), other.to_owned()))
+                .collect(),
+            workloads: workloads.iter().map(ToString::to_string).collect(),
             leader: system.primaries().is_some(),
             operations: BTreeMap::from([
                 (Kind::Maintenance, !chores.is_empty()),
@@ -139,6 +151,9 @@ pub(crate) fn survey(mut order: Order, terminal: &Terminal) -> Result<Survey, Fa
     let mut survey = Survey {
         releases: releases.collect(),
         nodes: Vec::from_iter(nodes.iter().map(|node| node.name.clone())),
+        led_groups: (cluster.layout().groups().iter())
+            .filter(|it| it.has_leader && it.nodes.len() > 1)
+            .count(),
         faults,
         refused,
         crashed,

@@ -32,6 +32,9 @@ use crate::{
 /// The time of the workloads beside a story, which ends by its steps.
 const ENDLESS: Duration = Duration::from_secs(365 * 24 * 3600);
 
+/// In episodes, the first workload has so many times the clients of the others, because it must call while earlier calls hang.
+const SPARE: usize = 6;
+
 type Clients = Box<dyn AnyClients>;
 
 /// A further workload, for which the target is prepared.
@@ -88,6 +91,10 @@ pub(super) fn open<'a>(
             lacks: lacks.clone(),
             seed: first.seed.derive(name),
             expect,
+            clients: match config.schedule.has_episodes() {
+                true => first.clients.div_ceil(SPARE * first.nodes.len()) * first.nodes.len(),
+                false => first.clients,
+            },
             time: time(config),
             dir: &first.dir.folder(&together::folder(name))?,
             counters: &counted,

@@ -114,6 +114,13 @@ impl Deck {
         before
     }
 
+    /// Returns how often this hunt has counted a value.
+    pub(super) fn own(&self, setting: &str, value: &str) -> u64 {
+        self.drawn
+            .get(&format!("{setting}={value}"))
+            .map_or(0, |n| *n)
+    }
+
     fn times(&self, key: &str) -> u64 {
         let [earlier, own] = [&self.earlier, &self.drawn].map(|it| it.get(key).map_or(0, |n| *n));
         earlier.saturating_add(own)

@@ -32,7 +32,6 @@ use super::{
     record::{self, Record},
     room::{JOBS, Room},
     screen::{self, Screen},
-    share::Halves,
     swarm::{Plan, Situation, Swarm, Turn},
     tally::Tally,
 };
@@ -54,8 +53,11 @@ const FOLDER: &str = "hunt";
 const PATIENCE: usize = 6;
 /// The shortest workload for which a cluster is started.
 const SHORTEST: Duration = Duration::from_secs(3);
-/// How long a run may take to heal and check after the budget has ended. After that, it only heals.
-const GRACE: Duration = Duration::from_secs(60);
+/// The least and the most time that a run may take to heal and check when its time has ended. In between, it is a tenth of the budget.
+/// After that, it only heals, unless its nodes end with it.
+const GRACE: (Duration, Duration) = (Duration::from_secs(20), Duration::from_secs(60));
+/// The time in which such a run removes its nodes, if no healing keeps it.
+const LEAVING: Duration = Duration::from_secs(3);
 /// The number of clusters that are chosen for the evidence of a pass, if a quarter of the budget has brought none.
 const URGED: u32 = 3;
 /// The time over which idle processors are counted.
@@ -99,7 +101,6 @@ struct State {
     /// What each job is doing.
     doing: Vec<String>,
     room: Room,
-    halves: Halves,
     /// The number of clusters that were chosen for the evidence of a pass.
     urged: u32,
     /// The time that was spent on confirming bugs, or is set aside for it.
@@ -136,7 +137,7 @@ pub(crate) fn drive(terms: &Terms<'_>, terminal: &Terminal) -> Result<Exit, Fail
         while !jobs.iter().all(|job| job.is_finished()) {
             if let Some(idle) = idle.over(LOOK) {
                 let room = &mut drive.state().room;
-                room.idle = idle;
+                room.look(drive.began.elapsed(), idle, Idle::waiting());
                 room.memory = room.memory.map(|it| it.0).zip(headroom::left());
             }
             drive.screen.progress(|| drive.progress());
@@ -203,7 +204,7 @@ impl<'a> Drive<'a> {
             Earlier::among(&earlier, &record, |id| known.find(id).is_some()),
             known.of(&record.hunt.system),
         );
-        earlier.retain(|other| other.is_like(&record));
+        earlier.retain(|other| other.hunt.system == record.hunt.system);
         let began = Instant::now();
         let screen = Screen::new(&terms.args.run, terminal, began);
         let after = match earlier.len() {
@@ -225,11 +226,11 @@ impl<'a> Drive<'a> {
             tally,
             doing: vec![String::new(); jobs as usize],
             room: Room {
+                processors,
                 memory: headroom::left().map(|left| (left, left)),
                 ..Room::default()
             },
             urged: 0,
-            halves: Halves::default(),
             examining: Duration::ZERO,
             waiting: Vec::new(),
             closing: None,
@@ -325,7 +326,6 @@ impl<'a> Drive<'a> {
             false => budget,
         };
         let mut outcome = self.run(job, (&plan.layers, plan.seed), until, &is_needless)?;
-        self.state().halves.end(plan.replicates(), outcome.took);
         if shares {
             let (mut state, seconds) = (
                 self.state(),
@@ -364,18 +364,15 @@ impl<'a> Drive<'a> {
     /// Draws the next cluster, unless the hunt is over.
     fn next(&self) -> Result<Option<Plan>, Failure> {
         let mut state = self.state();
-        let longest = self.left().saturating_sub(state.tally.overhead);
+        let reserved = self.reserved(&state);
+        let longest = self.left().saturating_sub(state.tally.overhead + reserved);
         let is_first = state.tally.record.hunt.clusters.is_empty() && !self.left().is_zero();
         if self.is_over(&state) || self.signals.exit().is_some() || longest < SHORTEST && !is_first
         {
             return Ok(None);
         }
         let State {
-            tally,
-            room,
-            urged,
-            halves,
-            ..
+            tally, room, urged, ..
         } = &mut *state;
         let (elapsed, budget) = (self.began.elapsed(), self.terms.budget);
         let is_urgent = tally.lacks_ordeal() && elapsed >= budget / 4 && *urged < URGED;
@@ -386,6 +383,7 @@ impl<'a> Drive<'a> {
             false => tally.crashing.due(elapsed, budget),
         };
         record::write(&self.memory, &json!(tally.memory).to_string())?;
+        let covered = tally.record.hunt.covered.clone().unwrap_or_default();
         let now = Situation {
             version: tally.record.hunt.version.as_deref(),
             avoid: &tally.avoid(),
@@ -406,10 +404,12 @@ impl<'a> Drive<'a> {
             strikes_several,
             needs_several: self.terms.args.replication,
             left: longest,
-            replication_is_due: halves.replication_is_due(),
+            tour: &tally.tour.due(&covered),
+            missing: &tally.tour.missing(&covered),
         };
         let plan = self.swarm.draw(&mut tally.deck, &now)?;
-        halves.begin(plan.replicates());
+        tally.tour.begin(&plan);
+        room.nodes = plan.nodes;
         if plan.crashes.is_some() {
             tally.crashing.has_begun = true;
             room.yields = !self.swarm.only_crashes();
@@ -431,10 +431,20 @@ impl<'a> Drive<'a> {
         until: Duration,
         needless: &dyn Fn() -> bool,
     ) -> Result<Outcome, Failure> {
+        let (grace, until) = (
+            (self.terms.budget / 10).clamp(GRACE.0, GRACE.1),
+            std::cell::Cell::new(until),
+        );
         let interrupts = || {
-            let once = self.signals.exit().is_some() || self.began.elapsed() >= until || needless();
-            let late = self.began.elapsed() > until + GRACE;
-            u32::from(once) + u32::from(late || self.signals.heal_only().is_stopped())
+            let now = self.began.elapsed();
+            if needless() {
+                until.set(until.get().min(now));
+            }
+            let once = self.signals.exit().is_some() || now >= until.get();
+            let late = now > until.get() + grace || self.signals.heal_only().is_stopped();
+            u32::from(once)
+                + u32::from(late)
+                + u32::from(self.disposable && now > until.get() + grace + LEAVING)
         };
         let name = format!("job {}", job + 1);
         let outcome = launch::run(
@@ -508,7 +518,7 @@ impl<'a> Drive<'a> {
             let event = json!({
                 "bug": bug.id, "standing": bug.standing, "codes": symptom.codes, "title": symptom.finding.title,
                 "explanation": symptom.finding.explanation, "signature": symptom.signature, "after": after,
-                "workload": plan.workload, "nodes": plan.nodes, "cluster": plan.what, "way": plan.way(), "run": cluster.run,
+                "workload": symptom.workloads.first().map_or(plan.workloads[0], String::as_str), "nodes": plan.nodes, "cluster": plan.what, "way": plan.way(), "run": cluster.run,
             });
             self.screen.emit("finding", event);
             let episode = outcome
@@ -558,6 +568,13 @@ impl<'a> Drive<'a> {
             (None, found) => found,
         };
         state.tally.record.hunt.exit = Some(exit(found).code());
+        let (ran_out, tally) = (
+            signal.is_none() && failure.is_none() && !self.is_over(&state),
+            &mut state.tally,
+        );
+        if let Some(covered) = &mut tally.record.hunt.covered {
+            covered.tour_ran_out = ran_out && tally.tour.is_open(covered);
+        }
         state.tally.record.hunt.stopped = signal.is_some() || failure.is_some();
         // Each hunt makes this file anew from the records.
         let _ = std::fs::remove_file(&self.memory);

@@ -5,7 +5,7 @@
 //!   ▲                             │
 //!   └──── moments to try, and what to put off
 //! ```
-//! `swarm` draws a cluster from the target's safe setups (`setup`) and its faults (`stress`), with the choices of a `deck`. `launch` and `outcome`
+//! `swarm` draws a cluster from the target's safe setups (`setup`), with the choices of a `deck`. The `tour` comes first. `launch` and `outcome`
 //! of [`crate::repeat`] run it and read what it found. `tally` files each finding under a bug, and keeps the `leads`. `examine` repeats a new bug and makes it smaller.
 //! `record` saves everything after each step, `drive` connects the steps, and `screen` shows them.
 
@@ -21,10 +21,10 @@ mod room;
 mod screen;
 mod setup;
 mod share;
-mod stress;
 mod swarm;
 mod tally;
 mod timers;
+mod tour;
 
 pub(crate) use self::{
     drive::{Terms, drive},

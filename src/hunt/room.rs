@@ -5,6 +5,12 @@ use std::time::Duration;
 
 /// The largest number of jobs for each processor.
 pub(super) const JOBS: u32 = 3;
+/// The largest number of nodes for each processor, unless one cluster has more. A cluster that starts looks idle for a while.
+const NODES: u32 = 6;
+/// The number of threads for each processor that wait on a machine which is overloaded.
+const CROWD: f64 = 5.0;
+/// The time after an overload for which the jobs stay fewer than they were then.
+const RESPITE: Duration = Duration::from_secs(60);
 /// The share of a processor that must be idle for a further cluster.
 const IDLE: f64 = 0.5;
 /// The time in which a new cluster shows what it needs.
@@ -15,6 +21,13 @@ const RESERVE: u64 = 2 << 30;
 /// How busy the machine is.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Room {
+    pub(super) processors: u32,
+    /// The number of nodes of the last cluster.
+    pub(super) nodes: usize,
+    /// The number of threads that have waited lately.
+    pub(super) waiting: f64,
+    /// The time of the last overload, and the fewest jobs that have caused one since the respite before it.
+    pub(super) overload: Option<(Duration, u32)>,
     /// The number of jobs at work.
     pub(super) jobs: u32,
     /// Whether one of them tries crash states beside the search. It takes whatever is idle.
@@ -28,11 +41,26 @@ pub(super) struct Room {
 }
 
 impl Room {
+    /// Takes note of the idle processors and the waiting threads.
+    pub(super) fn look(&mut self, now: Duration, idle: f64, waiting: f64) {
+        (self.idle, self.waiting) = (idle, (3.0 * self.waiting + waiting) / 4.0);
+        self.overload.take_if(|it| now > it.0 + RESPITE);
+        if self.waiting > CROWD * f64::from(self.processors) && self.jobs > 1 {
+            self.overload = Some((
+                now,
+                self.overload.map_or(self.jobs, |it| it.1.min(self.jobs)),
+            ));
+        }
+    }
+
     pub(super) fn admits(&self, now: Duration) -> bool {
         let each = |(first, left): (u64, u64)| first.saturating_sub(left) / u64::from(self.jobs);
         let is_idle = self.idle >= IDLE && now >= self.admitted + RAMP;
+        let fits = (self.jobs + 1) * self.nodes as u32 <= NODES * self.processors
+            && self.overload.is_none_or(|it| self.jobs + 1 < it.1);
         self.jobs == 0
-            || (is_idle || self.jobs == 1 && self.yields)
+            || fits
+                && (is_idle || self.jobs == 1 && self.yields)
                 && self.memory.is_none_or(|it| it.1 > each(it) + RESERVE)
     }
 }
@@ -89,5 +117,25 @@ mod tests {
         for (room, admits) in rooms {
             assert_eq!(room.admits(now), admits, "{room:?}");
         }
+    }
+
+    #[test]
+    fn large_clusters_come_alone_and_an_overload_is_not_repeated_at_once() {
+        let s = Duration::from_secs;
+        let mut room = Room {
+            processors: 2,
+            jobs: 1,
+            nodes: 8,
+            idle: 1.9,
+            ..Room::default()
+        };
+        assert!(!room.admits(s(10)));
+        (room.nodes, room.jobs) = (3, 3);
+        (10..15).for_each(|now| room.look(s(now), 0.0, 40.0));
+        room.jobs = 2;
+        (15..30).for_each(|now| room.look(s(now), 1.0, 0.0));
+        assert!(!room.admits(s(30)));
+        room.look(s(100), 1.0, 0.0);
+        assert!(room.admits(s(100)));
     }
 }

@@ -1,6 +1,6 @@
 //! The setups in which a target keeps its promises. Each target declares them itself (`kit::Product::SAFE`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kit::Version;
 use nemesis::Kind;
@@ -8,28 +8,36 @@ use serde::Deserialize;
 use serde_yaml::Value;
 use subject::exit::Failure;
 
-use super::stress::Stress;
 use crate::registry::RegisteredTarget;
 
-/// The faults that a setup gets unless it says otherwise, each with the share of the clusters that have it. The other kinds either
-/// break what most systems assume, such as `corrupt` and `clock`, or disturb the whole machine, or add nothing to these.
-const USUAL: [(Kind, f64); 13] = [
-    (Kind::Kill, 0.6),
-    (Kind::LoseUnsynced, 0.5),
-    (Kind::Partition, 0.5),
-    (Kind::Pause, 0.35),
-    (Kind::Disk, 0.35),
-    (Kind::Maintenance, 0.7),
-    (Kind::Upgrade, 0.8),
-    (Kind::Membership, 0.25),
-    (Kind::MoveLeader, 0.2),
-    (Kind::Terminate, 0.15),
-    (Kind::Packets, 0.15),
-    (Kind::CrashLoop, 0.1),
-    (Kind::RollingRestart, 0.1),
+/// The faults that a setup gets unless it says otherwise. Of the other kinds, `corrupt` and `clock` break what most systems assume.
+const USUAL: [Kind; 13] = [
+    Kind::Kill,
+    Kind::LoseUnsynced,
+    Kind::Partition,
+    Kind::Pause,
+    Kind::Disk,
+    Kind::Maintenance,
+    Kind::Upgrade,
+    Kind::Membership,
+    Kind::MoveLeader,
+    Kind::Terminate,
+    Kind::Packets,
+    Kind::CrashLoop,
+    Kind::RollingRestart,
 ];
-/// The share of the clusters that have a further fault which a setup names.
-const RARE: f64 = 0.1;
+/// The faults that may disturb a whole machine, and so come only in the hunt's own labs. A system that withstands the second of a pair
+/// should withstand the first.
+pub(super) const RARE: [(Kind, Kind); 8] = [
+    (Kind::Power, Kind::Kill),
+    (Kind::Wan, Kind::Packets),
+    (Kind::Descriptors, Kind::Disk),
+    (Kind::ReadOnly, Kind::Disk),
+    (Kind::Fill, Kind::Disk),
+    (Kind::Freeze, Kind::Pause),
+    (Kind::Cpu, Kind::Pause),
+    (Kind::Memory, Kind::Pause),
+];
 
 /// Options, workloads and faults that are safe together.
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -105,26 +113,26 @@ impl Setup {
         since.is_none_or(|first| version.is_some_and(|it| numbers(it) >= numbers(first)))
     }
 
-    /// Returns whether a cluster that can be stressed like this may end with an audit, which also moves the leader if it can.
-    pub(super) fn survives_audit(&self, stress: &Stress<'_>) -> bool {
-        let can_move = stress.abilities.operations.get(&Kind::MoveLeader) == Some(&true);
+    /// Returns whether a cluster that withstands these faults may end with an audit, which also moves the leader if it `can_move`.
+    pub(super) fn survives_audit(&self, kinds: &[Kind], can_move: bool) -> bool {
         self.audit
-            && stress.has(Kind::Kill)
-            && (!can_move || stress.nodes == 1 || stress.has(Kind::MoveLeader))
+            && kinds.contains(&Kind::Kill)
+            && (!can_move || kinds.contains(&Kind::MoveLeader))
     }
 
-    /// Returns the kinds of fault, each with the share of the clusters that should have it. `version` is that of the server, if it
-    /// is known.
-    pub(super) fn faults(&self, version: Option<&str>) -> Vec<(Kind, f64)> {
-        let further = self.with.iter().chain(&self.only);
-        let further = further.filter(|kind| USUAL.iter().all(|(usual, _)| usual != *kind));
-        let all = USUAL.into_iter().chain(further.map(|kind| (*kind, RARE)));
-        let safe = |kind: &Kind| {
+    /// Returns the kinds of fault, the rare ones only `in_lab`. `version` is that of the server, if it is known.
+    pub(super) fn faults(&self, version: Option<&str>, in_lab: bool) -> Vec<Kind> {
+        let is_safe = |kind: &Kind| {
             (self.only.is_empty() || self.only.contains(kind))
                 && !self.without.contains(kind)
                 && self.is_ready_for(kind.word(), version)
         };
-        all.filter(|(kind, _)| safe(kind)).collect()
+        let rare = RARE
+            .iter()
+            .filter(|it| in_lab && is_safe(&it.1))
+            .map(|it| &it.0);
+        let all = USUAL.iter().chain(&self.with).chain(&self.only).chain(rare);
+        Vec::from_iter(BTreeSet::from_iter(all.copied().filter(is_safe)))
     }
 }
 
@@ -134,18 +142,7 @@ mod tests {
 
     #[test]
     fn only_a_declared_setup_that_withstands_its_faults_is_audited() {
-        let mut abilities = crate::execute::survey::Abilities::default();
-        abilities.operations.insert(Kind::MoveLeader, true);
-        let is_audited = |setup: &Setup| {
-            setup.survives_audit(&Stress {
-                kinds: &setup.faults(None),
-                blamed: &Default::default(),
-                nodes: 3,
-                names: &[],
-                abilities: &abilities,
-                restart: 0,
-            })
-        };
+        let is_audited = |setup: &Setup| setup.survives_audit(&setup.faults(None, true), true);
         let all = "[{ nodes: [3] }, { audit: false }, { without: [kill] }, { only: [kill] }]";
         let all = Vec::from_iter(Setup::read(all).unwrap().iter().map(is_audited));
         assert_eq!(all, [true, false, false, false]);
@@ -153,9 +150,26 @@ mod tests {
     }
 
     #[test]
+    fn a_rare_fault_comes_only_in_a_lab_and_only_with_its_like() {
+        let has = |text, in_lab| {
+            files::from_yaml::<Setup>(text)
+                .unwrap()
+                .faults(None, in_lab)
+                .contains(&Kind::Power)
+        };
+        assert!(has("{}", true) && has("with: [power]", false));
+        assert!(
+            !has("{}", false)
+                && !has("without: [kill]", true)
+                && !has("only: [kill]", true)
+                && !has("without: [power]", true)
+        );
+    }
+
+    #[test]
     fn a_fault_waits_until_the_version_is_known_to_withstand_it() {
         let setup: Setup = files::from_yaml("since: { kill: '2.10' }").unwrap();
-        let kills = |version| setup.faults(version).iter().any(|it| it.0 == Kind::Kill);
+        let kills = |version| setup.faults(version, false).contains(&Kind::Kill);
         let versions = [None, Some("2.9.10"), Some("server v2.10.0")];
         assert_eq!(versions.map(kills), [false, false, true]);
         assert!(Setup::read("- since: { queue: '4.2' }").is_ok());

@@ -1,4 +1,4 @@
-//! Keeps crash states and replication to their shares of a hunt's time. First starts, recordings and controls count, too.
+//! Keeps crash states to their share of a hunt's time. First starts, recordings and controls count, too.
 
 use std::time::Duration;
 
@@ -6,25 +6,6 @@ use std::time::Duration;
 const PARTS: u32 = 3;
 /// The shortest time for states that is worth a recording.
 const SHORTEST: Duration = Duration::from_secs(2);
-
-/// The clusters at work and the time that they have had: first all others, then those that test replication.
-#[derive(Debug, Default)]
-pub(super) struct Halves([(u32, Duration); 2]);
-
-impl Halves {
-    pub(super) fn replication_is_due(&self) -> bool {
-        self.0[1] <= self.0[0]
-    }
-
-    pub(super) fn begin(&mut self, replicates: bool) {
-        self.0[usize::from(replicates)].0 += 1;
-    }
-
-    pub(super) fn end(&mut self, replicates: bool, took: Duration) {
-        let half = &mut self.0[usize::from(replicates)];
-        *half = (half.0 - 1, half.1 + took);
-    }
-}
 
 /// The time that crash states have had.
 #[derive(Debug, Clone, Copy, Default)]
@@ -61,26 +42,6 @@ impl Share {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn replication_comes_first_and_gets_half_of_the_time() {
-        let mut halves = Halves::default();
-        assert!(halves.replication_is_due());
-        for _ in 0..40 {
-            let replicates = halves.replication_is_due();
-            halves.begin(replicates);
-            assert_ne!(
-                halves.replication_is_due(),
-                replicates,
-                "a second job takes the other half"
-            );
-            halves.end(
-                replicates,
-                Duration::from_secs(if replicates { 10 } else { 30 }),
-            );
-        }
-        assert_eq!(halves.0[0], halves.0[1]);
-    }
 
     #[test]
     fn a_turn_is_due_only_if_its_recording_fits_into_the_share() {

@@ -11,7 +11,7 @@ use std::{
 
 use checkers::health::CRASHED;
 use chrono::NaiveDate;
-use nemesis::Coverage;
+use nemesis::{Coverage, Kind};
 use reports::{
     across::{Ending, Fingerprint},
     hunt::{Cluster, Lead, Standing},
@@ -25,15 +25,17 @@ use super::{
     earlier::Earlier,
     record::{Record, path_of},
     share::Share,
-    stress::Manner,
     swarm::{Known, Plan},
+    tour::Tour,
 };
 use crate::{publish::baseline, repeat::outcome::Outcome};
 
 /// The number of rounds that a setup sits out after it has failed to start.
 const PUT_OFF: u64 = 2;
-/// The seconds of a cluster that count as one draw of its setup and its manner. So their weights are shares of the time.
+/// The seconds of a cluster that count as one draw of its setup. So the weights of setups are shares of the time.
 const DRAW: u64 = 10;
+/// The largest number of conditions of a bug that are all taken for its cause.
+const NEEDS: usize = 4;
 /// The number of runs without a verdict, and of broken runs, that are kept.
 const EXAMPLES: usize = 3;
 /// The number of groups of leads, and of excused failures, for which the first run is kept.
@@ -58,12 +60,17 @@ pub(super) struct Tally {
     /// The bugs of earlier hunts with the same settings.
     pub(super) earlier: Vec<Earlier>,
     /// The workloads whose histories have shown a bug.
-    violated: BTreeSet<&'static str>,
+    violated: BTreeSet<String>,
+    /// The workloads that have run.
+    proven: BTreeSet<&'static str>,
+    /// See [`Known::doubts`].
+    doubts: BTreeMap<&'static str, u32>,
+    pub(super) tour: Tour,
     notes: BTreeMap<Fingerprint, Notes>,
 }
 
 impl Tally {
-    /// Continues after these earlier hunts of the same release.
+    /// Continues after these earlier hunts of the same system. Only those of the same release have exhausted anything.
     pub(super) fn new(
         record: Record,
         seed: generator::Seed,
@@ -76,6 +83,7 @@ impl Tally {
         let accepted = bugs.filter(|bug| baseline.standing(&bug.id, today, None).is_known());
         let covered = earlier
             .iter()
+            .filter(|other| other.is_like(&record))
             .filter_map(|other| other.hunt.covered.as_ref());
         Self {
             exhausted: covered.flat_map(|it| it.exhausted.clone()).collect(),
@@ -86,6 +94,9 @@ impl Tally {
             overhead: Duration::ZERO,
             earlier: Vec::new(),
             violated: BTreeSet::new(),
+            proven: BTreeSet::new(),
+            doubts: BTreeMap::new(),
+            tour: Tour::default(),
             notes: BTreeMap::new(),
             record,
             baseline,
@@ -109,15 +120,19 @@ impl Tally {
     /// Returns the symptoms that may be of a known bug, and so must not end a cluster.
     pub(super) fn known(&self) -> Known {
         let bugs = &self.record.hunt.bugs;
-        let repeated = bugs
-            .iter()
-            .filter(|bug| bug.seen > 1)
-            .filter_map(|bug| self.notes.get(&bug.id));
+        let repeated = bugs.iter().filter(|bug| bug.seen > 1 || bug.hits > 0);
+        let causes = repeated.filter_map(|bug| self.record.causes.get(&bug.id));
+        let needs = causes
+            .filter(|it| it.needs.len() <= NEEDS)
+            .flat_map(|it| &it.needs);
+        let chores = needs.clone().filter(|it| it.fault == Kind::Maintenance);
         Known {
             is_any: self.accepts_any(),
             crashes: bugs.iter().any(|bug| bug.code == CRASHED),
             workloads: self.violated.clone(),
-            faults: repeated.flat_map(|it| it.kinds.clone()).collect(),
+            faults: needs.map(|it| it.fault).collect(),
+            chores: chores.map(|it| it.how.clone()).collect(),
+            doubts: self.doubts.clone(),
         }
     }
 
@@ -143,6 +158,7 @@ impl Tally {
         hunt.version = hunt.version.take().or(outcome.version.clone());
         if let Some(covered) = &mut hunt.covered {
             super::account::add(covered, plan, outcome);
+            self.tour.end(plan, outcome, covered);
         }
         for (moment, covered) in &outcome.moments.moments {
             if !self.memory.moments.contains_key(moment) {
@@ -158,8 +174,6 @@ impl Tally {
         if plan.crashes.is_none() {
             let more = ((outcome.took.as_secs() + DRAW / 2) / DRAW).saturating_sub(1);
             self.deck.put_off(plan.setups(), &plan.setup, more);
-            let (setting, manner) = plan.manner();
-            self.deck.put_off(setting, &manner, more);
         }
         // A failing run may have waited long for a node.
         let is_usual =
@@ -181,7 +195,16 @@ impl Tally {
         // This release may lack a part that the setup or the workload needs.
         if outcome.verdict == Ending::Error && outcome.worked.is_zero() {
             self.deck.put_off(plan.setups(), &plan.setup, PUT_OFF);
-            put_off(&mut self.deck, plan.workload);
+            for name in plan
+                .workloads
+                .iter()
+                .filter(|it| !self.proven.contains(*it))
+            {
+                *self.doubts.entry(name).or_default() += 1;
+            }
+        } else {
+            self.proven.extend(&plan.workloads);
+            self.doubts.retain(|name, _| !plan.workloads.contains(name));
         }
         let (symptoms, ended) = (outcome.symptoms.iter(), began + outcome.took.as_secs_f64());
         let filed = Vec::from_iter(symptoms.map(|it| self.file(it, plan, ended, outcome)));
@@ -248,8 +271,7 @@ impl Tally {
             began,
             seconds: outcome.took.as_secs_f64(),
             what: plan.what_with(&outcome.verified),
-            workload: (plan.layers.config())
-                .map_or(plan.workload.to_owned(), |it| it.workloads_text()),
+            workload: plan.workloads.join(reports::together::AND),
             verdict: outcome.verdict,
             why: Vec::from_iter(
                 [outcome.why.clone()]
@@ -308,12 +330,5 @@ impl Tally {
         } else {
             Exit::Pass
         }
-    }
-}
-
-/// Lets a workload sit out a round.
-fn put_off(deck: &mut Deck, workload: &str) {
-    for manner in Manner::ALL {
-        deck.put_off(&manner.workloads(), workload, 1);
     }
 }

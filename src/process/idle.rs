@@ -17,6 +17,18 @@ impl Idle {
         )
     }
 
+    /// Returns the number of threads that run or wait for a processor now.
+    pub(crate) fn waiting() -> f64 {
+        let stat = std::fs::read_to_string("/proc/stat").unwrap_or_default();
+        let mut lines = stat
+            .lines()
+            .filter_map(|it| it.strip_prefix("procs_running "));
+        lines
+            .next()
+            .and_then(|it| it.parse().ok())
+            .unwrap_or_default()
+    }
+
     /// Returns the number of processors that were idle since the last answer, if that was at least this long ago.
     pub(crate) fn over(&mut self, time: Duration) -> Option<f64> {
         let before = (self.0.elapsed() >= time).then(|| std::mem::replace(self, Self::now()))?;

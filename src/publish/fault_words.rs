@@ -73,6 +73,8 @@ fn order(Told { step, calls, .. }: &Told) -> String {
         Verb::Send(count) => format!("Send {count} writes to {node}, and do not wait for answers."),
         Verb::Read => format!("Send a read to {node}, and do not wait for the answer."),
         Verb::Load => "Keep sending requests to all nodes.".to_owned(),
+        Verb::Steady => "Keep sending the requests of all workloads to all nodes.".to_owned(),
+        Verb::Quiet => "Send no requests but those of the next steps.".to_owned(),
         Verb::Flood => format!("Keep sending writes to {node}, as fast as they are taken."),
         Verb::Detain => format!(
             "Drop the packets that clients send to {node} on their present connections. Let new connections work."
@@ -133,8 +135,10 @@ fn order(Told { step, calls, .. }: &Told) -> String {
             } else {
                 "some nodes"
             };
+            let how = String::from_iter(step.how.iter().map(|it| format!(" ({it})")));
+            let end = String::from_iter(step.lasting.map(|it| format!(" Go on, and end it after {it}.")));
             format!(
-                "Inject {kind}: {}.",
+                "Inject {kind}{how}: {}.{end}",
                 of(*kind).cause.replace("{nodes}", nodes)
             )
         }

@@ -94,8 +94,8 @@ fn line_within(cause: &Cause, mut line: Line) -> Option<Line> {
 fn step_within(cause: &Cause, mut step: Step) -> Option<Step> {
     if let Some(own) = Need::of_step(&step) {
         match role(cause, &own)?.fault {
-            Kind::Kill => step.verb = Verb::Kill,
-            Kind::Terminate => step.verb = Verb::Stop,
+            Kind::Kill => step = step.instead(Verb::Kill),
+            Kind::Terminate => step = step.instead(Verb::Stop),
             _ => {}
         }
     }

@@ -78,6 +78,8 @@ pub(crate) struct Symptom {
     pub(crate) marks: Vec<(usize, Mark)>,
     /// The first finding, which does the worst harm.
     pub(crate) finding: FindingEntry,
+    /// The workloads whose calls show the findings.
+    pub(crate) workloads: BTreeSet<String>,
     /// For a failed node, the shape of its last words, and the top of its stack trace.
     pub(crate) signature: String,
     /// The documented behaviour that explains the findings.
@@ -293,6 +295,10 @@ pub(super) fn symptoms(
                 documented,
             ),
             marks: vec![(found.number, mark)],
+            workloads: BTreeSet::from_iter(
+                (!CODES.contains(&found.code.as_str()))
+                    .then(|| verdict.workload_of(found.number).to_owned()),
+            ),
             also: Vec::new(),
             codes: vec![found.code.clone()],
             caveat: caveat.map(|caveat| caveat.text.clone()),
@@ -313,6 +319,7 @@ pub(super) fn symptoms(
             Some(other) => {
                 other.first_sign = other.first_sign.min(symptom.first_sign);
                 other.codes.extend(symptom.codes);
+                other.workloads.extend(symptom.workloads);
                 other.marks.extend(symptom.marks);
                 if other.ids().all(|id| *id != symptom.id) {
                     other.also.push(symptom.id);

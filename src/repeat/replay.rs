@@ -3,6 +3,7 @@
 //! cluster, with a process and a directory of its own.
 
 use std::{
+    collections::BTreeSet,
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -401,11 +402,20 @@ impl Replay {
         (&self.layers, self.seed)
     }
 
-    /// Returns the moments at which the faults of the script strike.
+    /// Returns the moments at which the faults of the script or the story strike.
     pub(crate) fn moments(&self) -> Result<Vec<String>, Failure> {
-        let lines = self.script()?;
-        let cues = lines.iter().filter_map(|line| line.on?.cue());
-        Ok(cues.map(Cue::moment).collect())
+        let (lines, steps) = (self.script()?, self.story().unwrap_or_default());
+        let cues = lines
+            .iter()
+            .filter_map(|line| line.on?.cue())
+            .map(Cue::moment);
+        // A story repeats its episode.
+        let of_steps = BTreeSet::from_iter(
+            steps
+                .iter()
+                .filter_map(|it| Some(it.moment.as_ref()?.moment())),
+        );
+        Ok(cues.chain(of_steps).collect())
     }
 
     /// Says how many faults or steps the run has.

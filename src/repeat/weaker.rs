@@ -126,7 +126,7 @@ pub(super) fn of_story(story: &[Step], need: &Need) -> Vec<(Option<&'static str>
         steps
             .iter_mut()
             .filter(|it| is_it(it))
-            .for_each(|it| it.verb = verb.clone());
+            .for_each(|it| *it = it.instead(verb.clone()));
         steps
     };
     let mut all = vec![(

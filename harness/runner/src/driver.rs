@@ -47,6 +47,8 @@ pub struct Driver<O: Operation, T: Target<O>> {
     target: Arc<T>,
     nodes: Arc<[Node]>,
     limits: Limits,
+    /// The time limit of the calls of every other worker of a node, beginning with its first.
+    impatient: Duration,
     clock: RunClock,
     log: Arc<Log<O>>,
     /// The recorder; `None` after a sink has failed.
@@ -101,6 +103,7 @@ impl<O: Operation, T: Target<O>> Driver<O, T> {
             cut_off: CutOff::new(nodes.len()),
             nodes: nodes.into(),
             limits,
+            impatient: limits.op_deadline,
             clock,
             log,
             recorder: Some(recorder),
@@ -118,6 +121,12 @@ impl<O: Operation, T: Target<O>> Driver<O, T> {
             driver.desks.push(desk);
         }
         Ok(driver)
+    }
+
+    /// Makes every other worker of a node give up its calls after this time, if that is shorter than the limit of all.
+    #[doc(hidden)]
+    pub fn make_impatient(&mut self, after: Duration) {
+        self.impatient = after.min(self.limits.op_deadline);
     }
 
     /// Runs a phase to its end. The phase ends when the generator is done, when `stop` is requested, or when the phase has lasted
@@ -282,6 +291,10 @@ impl<O: Operation, T: Target<O>> Driver<O, T> {
         let job = Job {
             process,
             call,
+            deadline: match (worker / self.nodes.len()) % 2 {
+                0 => self.impatient,
+                _ => self.limits.op_deadline,
+            },
             stop: halt.clone(),
         };
         // The channel has room, because the scheduler gives a worker one call at a time. Sending fails only if the worker's

@@ -55,6 +55,8 @@ pub(crate) const LONGEST_BACKOFF: Duration = Duration::from_secs(1);
 pub(crate) struct Job<O: Operation> {
     pub(crate) process: Process,
     pub(crate) call: O::Call,
+    /// The time after which the call is given up.
+    pub(crate) deadline: Duration,
     /// The stop signal. If it fires while the worker is still connecting, the call is not sent.
     pub(crate) stop: StopToken,
 }
@@ -128,6 +130,7 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
         let Job {
             process,
             call,
+            deadline,
             stop,
         } = job;
         let connected = self.connect(process, &stop).await;
@@ -141,7 +144,7 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
         }
         let outcome = match connected {
             Err(detail) => Outcome::Fail(Reason::with_detail(NO_CONNECTION, &detail)),
-            Ok(()) => self.invoke(process, &call).await,
+            Ok(()) => self.invoke(process, &call, deadline).await,
         };
         let outcome = match outcome {
             Outcome::Fail(reason) => Outcome::Fail(without_secrets(reason)),
@@ -202,13 +205,18 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
         Ok(())
     }
 
-    async fn invoke(&mut self, process: Process, call: &O::Call) -> Outcome<O::Return> {
+    async fn invoke(
+        &mut self,
+        process: Process,
+        call: &O::Call,
+        deadline: Duration,
+    ) -> Outcome<O::Return> {
         let (_, client) = self.client.as_mut().expect("`connect` opened a client");
         let answer = caught(async { client.invoke(call).await });
         let answer = tokio::select! {
             biased;
             answer = answer => answer,
-            () = self.patience.end(self.limits.op_deadline) => return Outcome::Info(Reason::new(TIMEOUT)),
+            () = self.patience.end(deadline) => return Outcome::Info(Reason::new(TIMEOUT)),
         };
         match answer {
             Ok(outcome) => outcome,

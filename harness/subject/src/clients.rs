@@ -145,6 +145,9 @@ pub trait AnyClients: Send {
     /// Makes the clients obey this switch in place of their own.
     #[doc(hidden)]
     fn hush_by(&mut self, _switch: Arc<AtomicBool>) {}
+    /// Makes every other client of a node give up its calls after this time.
+    #[doc(hidden)]
+    fn make_impatient(&mut self, _after: Duration) {}
     /// Returns the handle that tells clients which nodes are cut off.
     fn cut_off(&self) -> CutOff;
     /// Returns the handle that names a key in use, if the system can tell its owner.
@@ -643,6 +646,10 @@ impl<O: Codec> AnyClients for Typed<O> {
 
     fn hush_by(&mut self, switch: Arc<AtomicBool>) {
         self.writing.hush_by(switch);
+    }
+
+    fn make_impatient(&mut self, after: Duration) {
+        self.driver.make_impatient(after);
     }
 
     fn last_key(&self) -> LastKey {

@@ -3,6 +3,7 @@
 use std::{
     collections::{BTreeMap, VecDeque},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
 };
 
 use generator::{Boxed, Context, Generator, Next, Workers};
@@ -59,6 +60,8 @@ pub struct Helm(Arc<Mutex<Orders>>);
 struct Orders {
     due: VecDeque<(usize, Errand)>,
     loaded: VecDeque<usize>,
+    /// The time between two calls of the load, if it is not the usual light one.
+    gap: Option<Duration>,
     flooded: Vec<usize>,
     replies: Vec<Replies>,
     /// The workers whose open calls count for the replies, and whether each is a write.
@@ -99,6 +102,12 @@ impl Helm {
         if loaded.len() != nodes.len() || !nodes.iter().all(|it| loaded.contains(it)) {
             *loaded = nodes.into();
         }
+    }
+
+    /// Sets the time between two calls of the steady load, which may then take half of a node's clients.
+    #[doc(hidden)]
+    pub fn pace(&self, gap: Option<Duration>) {
+        self.lock().gap = gap;
     }
 
     /// Says which nodes get a write each millisecond, as far as they have free clients.
@@ -238,7 +247,8 @@ impl<O: Codec> Generator<O> for Steered<O> {
             return Next::Done;
         }
         if let Some(node) = orders.loaded.pop_front_if(|_| cx.now >= self.next_steady) {
-            self.next_steady = Nanos(cx.now.0 + STEADY);
+            let gap = orders.gap.map_or(STEADY, |it| it.as_nanos() as u64);
+            self.next_steady = Nanos(cx.now.0.saturating_add(gap));
             orders.loaded.push_back(node);
             orders.due.push_back((node, Errand::Steady));
         }
@@ -275,6 +285,7 @@ impl<O: Codec> Generator<O> for Steered<O> {
                 // Even of three clients, one is left for reads.
                 Errand::Burst => (each + 1) / 4,
                 Errand::Flood => each / 2,
+                Errand::Steady if orders.gap.is_some() => each / 2,
                 Errand::Steady => each * 3 / 4,
                 Errand::Write | Errand::Reads => 0,
             };

@@ -154,10 +154,24 @@ impl Injector {
         (self.traps.sight.files, self.traps.sight.logs)
     }
 
-    /// Returns the moments of a node since the last survey, which left the logs at `from`. Tells the node that its process is no
-    /// longer starting. Returns `None` if the node does not answer.
-    pub(crate) fn survey(&self, node: &Node, from: Option<&Positions>) -> Option<Survey> {
-        self.survey_of(node, &self.directories(node), from)
+    /// Returns how often each moment has come on the nodes that answer, since the last survey left their `logs`. Tells them that their
+    /// processes are no longer starting.
+    pub(crate) fn survey(&self, logs: &mut BTreeMap<String, Positions>) -> BTreeMap<String, u64> {
+        let nodes = self.cluster.nodes();
+        let surveys = hands::at_once(nodes, |node| {
+            self.survey_of(node, &self.directories(node), logs.get(&node.name))
+        });
+        let mut seen = BTreeMap::new();
+        for (node, survey) in nodes.iter().zip(surveys) {
+            let Some(survey) = survey else {
+                continue;
+            };
+            logs.insert(node.name.clone(), survey.logs);
+            for (moment, count) in survey.seen {
+                *seen.entry(moment).or_default() += count;
+            }
+        }
+        seen
     }
 
     fn survey_of(&self, node: &Node, dirs: &[String], from: Option<&Positions>) -> Option<Survey> {

@@ -270,6 +270,19 @@ impl Injector {
         Ok(stays)
     }
 
+    /// Reports the processes that have ended, which may make the run end, and otherwise starts them again. Returns their number, or
+    /// `None` if one does not start.
+    #[doc(hidden)]
+    pub fn revive_all(&self, is_over: &(dyn Fn() -> bool + Sync)) -> Option<usize> {
+        let each = hands::at_once(self.cluster.nodes(), |node| {
+            match self.look_at(node) == Life::Gone && !is_over() {
+                true => (self.revive(node) == Ok(true)).then_some(1),
+                false => Some(0),
+            }
+        });
+        each.into_iter().sum()
+    }
+
     /// Ends the process of a node outside of any fault, as an operator would, and starts it like [`revive`](Self::revive).
     pub fn restart(&self, node: &Node) -> Result<bool, String> {
         if let Some(processes) = self.system.processes() {

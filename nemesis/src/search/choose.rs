@@ -7,7 +7,7 @@
 //! strike there (Gao et al., "Coverage Guided Fault Injection for Cloud Systems", ICSE 2023).
 
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     time::Duration,
 };
 
@@ -21,7 +21,7 @@ use super::{
     means::{self, IDLE, LAG, Means},
 };
 use crate::{
-    Aim, Cue, FaultSpec, Faults, Kind, Place as _,
+    Aim, Cue, FaultSpec, Faults, Injector, Kind, Place as _,
     moment::{FileOp, Phase, THERE},
 };
 
@@ -46,41 +46,57 @@ const BEHIND: [u64; 3] = [2_000, 20_000, 20_000];
 const MEANWHILE: usize = 2;
 
 /// What the search knows about the cluster.
-pub(super) struct Ground {
-    pub(super) nodes: usize,
-    pub(super) has_leader: bool,
-    pub(super) chores: Vec<String>,
+pub(crate) struct Ground {
+    pub(crate) nodes: usize,
+    pub(crate) has_leader: bool,
+    pub(crate) chores: Vec<String>,
     /// Whether file operations can be seen, and whether log lines can.
-    pub(super) sees: (bool, bool),
+    pub(crate) sees: (bool, bool),
+}
+
+impl Ground {
+    pub(crate) fn of(injector: &Injector) -> Self {
+        let (cluster, system) = injector.subject();
+        let chores = system
+            .administration()
+            .into_iter()
+            .flat_map(|it| cluster.nodes().iter().flat_map(|node| it.chores(node)));
+        Self {
+            nodes: cluster.nodes().len(),
+            has_leader: system.primaries().is_some(),
+            chores: Vec::from_iter(BTreeSet::from_iter(chores.map(|chore| chore.name))),
+            sees: injector.sees(),
+        }
+    }
 }
 
 /// One injection.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Blow {
+pub(crate) struct Blow {
     /// The name of the fault as a cause.
-    pub(super) cause: String,
-    pub(super) fault: FaultSpec,
-    pub(super) seed: u64,
-    pub(super) lasting: Duration,
+    pub(crate) cause: String,
+    pub(crate) fault: FaultSpec,
+    pub(crate) seed: u64,
+    pub(crate) lasting: Duration,
 }
 
 /// An injection at a moment.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Strike {
-    pub(super) way: String,
-    pub(super) cue: Cue,
-    pub(super) blow: Blow,
+pub(crate) struct Strike {
+    pub(crate) way: String,
+    pub(crate) cue: Cue,
+    pub(crate) blow: Blow,
     /// How long to wait for the moment after its cause is over.
-    pub(super) patience: Duration,
+    pub(crate) patience: Duration,
     /// The crash that follows on the same node, once the system has had time to build on what the strike did.
-    pub(super) then: Option<Blow>,
+    pub(crate) then: Option<Blow>,
     /// The work that is caused on the same node while the strike stalls an operation.
-    pub(super) meanwhile: Vec<Blow>,
+    pub(crate) meanwhile: Vec<Blow>,
 }
 
 /// The faults of an episode that wait for no moment.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) enum Opening {
+pub(crate) enum Opening {
     /// These faults overlap. There may be none.
     Together(Vec<Blow>),
     /// A follower is cut off by the first fault, until so many calls have succeeded without it. The others then do chores. A trap is
@@ -90,29 +106,29 @@ pub(super) enum Opening {
 
 /// The plan of an episode.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Plot {
-    pub(super) opening: Opening,
+pub(crate) struct Plot {
+    pub(crate) opening: Opening,
     /// The strikes. The second waits for its moment while the system recovers from the first.
-    pub(super) strikes: Vec<Strike>,
+    pub(crate) strikes: Vec<Strike>,
 }
 
 /// What an episode showed.
 #[derive(Debug, Default)]
-pub(super) struct Shown {
-    pub(super) episode: Episode,
+pub(crate) struct Shown {
+    pub(crate) episode: Episode,
     /// For each strike that waited to the end, whether it struck.
-    pub(super) struck: Vec<bool>,
-    pub(super) seen: BTreeMap<String, u64>,
+    pub(crate) struck: Vec<bool>,
+    pub(crate) seen: BTreeMap<String, u64>,
 }
 
 /// The state of a search.
-pub(super) struct Chooser {
+pub(crate) struct Chooser {
     options: Search,
     ground: Ground,
     ways: Vec<Means>,
     causes: Vec<Means>,
     /// The counts of this run.
-    pub(super) run: Coverage,
+    pub(crate) run: Coverage,
     /// The counts of this run and of the memory.
     all: Coverage,
     /// The chores that are still to be watched.
@@ -138,7 +154,7 @@ impl Opening {
 }
 
 impl Chooser {
-    pub(super) fn new(
+    pub(crate) fn new(
         options: &Search,
         memory: Coverage,
         faults: &Faults,
@@ -167,15 +183,17 @@ impl Chooser {
     }
 
     /// Returns the plan of the next episode.
-    pub(super) fn next(&mut self) -> Plot {
+    pub(crate) fn next(&mut self) -> Plot {
         let blind = |opening| Plot {
             opening,
             strikes: Vec::new(),
         };
         let episodes = self.run.episodes.len();
-        let watched = match episodes {
-            0 => Some(IDLE.to_owned()),
-            _ => self.unwatched.pop_front_if(|_| episodes.is_multiple_of(2)),
+        self.unwatched
+            .retain(|it| !self.all.causes.contains_key(it));
+        let watched = match self.run.causes.contains_key(IDLE) {
+            false => Some(IDLE.to_owned()),
+            true => self.unwatched.pop_front_if(|_| episodes.is_multiple_of(2)),
         };
         if let Some(cause) = watched {
             return blind(self.opening(&cause));
@@ -197,8 +215,34 @@ impl Chooser {
         aimed.unwrap_or_else(|| blind(self.blind()))
     }
 
+    /// Returns the strike that was tried least at the moments which this cause is the likeliest to bring about.
+    pub(crate) fn after(&mut self, cause: &str) -> Option<Strike> {
+        self.least_tried(Some(cause), false)?.strikes.pop()
+    }
+
+    /// Returns the plan of an episode that others have drawn, as far as there is something to learn from it.
+    pub(crate) fn plot_of(&mut self, causes: &[(String, Kind)], strike: Option<Strike>) -> Plot {
+        let blow = |(cause, kind): &(String, Kind)| {
+            let known = self.causes.iter().find(|it| it.name == *cause);
+            Blow {
+                cause: cause.clone(),
+                fault: known.map_or(FaultSpec::of(*kind), |it| it.fault.clone()),
+                seed: 0,
+                lasting: known.map_or(Duration::ZERO, |it| it.lasting.min),
+            }
+        };
+        let opening = match causes {
+            [(cause, _)] if cause == LAG && self.cutter().is_some() => self.opening(LAG),
+            _ => Opening::Together(causes.iter().map(blow).collect()),
+        };
+        Plot {
+            opening,
+            strikes: Vec::from_iter(strike),
+        }
+    }
+
     /// Returns the number of strikes at moments so far.
-    pub(super) fn strikes(&self) -> u64 {
+    pub(crate) fn strikes(&self) -> u64 {
         let episodes = self.run.episodes.iter();
         episodes.map(|episode| episode.moments.len() as u64).sum()
     }
@@ -215,7 +259,7 @@ impl Chooser {
     }
 
     /// Counts what an episode showed, and queues the second strikes that it suggests.
-    pub(super) fn learn(&mut self, plot: &Plot, shown: Shown) {
+    pub(crate) fn learn(&mut self, plot: &Plot, shown: Shown) {
         let Shown {
             mut episode,
             struck,

@@ -21,6 +21,10 @@ pub struct Coverage {
     /// The episodes of one run, in order. A sum of tables has none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub episodes: Vec<Episode>,
+    /// The episodes of its tour that one run has not got to. A sum of tables has none.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tour: Option<Vec<String>>,
 }
 
 /// What is known about one moment.

@@ -11,7 +11,7 @@ use crate::{
 /// The cause that is no fault: the clients' calls and the passing of time.
 pub(super) const IDLE: &str = "idle";
 /// The cause in which a follower is cut off until it has to catch up from a snapshot.
-pub(super) const LAG: &str = "lag";
+pub(crate) const LAG: &str = "lag";
 /// The power losses that a search tries if the user names none.
 const LOSSES: [Survive; 3] = [Survive::None, Survive::NoNames, Survive::Torn];
 
@@ -157,7 +157,7 @@ pub(super) fn causes(faults: &Faults, chores: &[String]) -> Vec<Means> {
                         chore: vec![chore.clone()],
                         ..all.clone()
                     };
-                    add(&format!("{kind} {chore}"), FaultSpec::Maintenance(one));
+                    add(&of_chore(chore), FaultSpec::Maintenance(one));
                 }
             }
             FaultSpec::LoseUnsynced(loss) => add(
@@ -171,6 +171,11 @@ pub(super) fn causes(faults: &Faults, chores: &[String]) -> Vec<Means> {
         }
     }
     causes
+}
+
+/// Returns the name of a chore as a cause.
+pub(crate) fn of_chore(name: &str) -> String {
+    format!("{} {name}", Kind::Maintenance)
 }
 
 fn losses(loss: &LoseUnsynced) -> Vec<Survive> {

@@ -12,6 +12,10 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
+pub(crate) use self::{
+    choose::{Blow, Chooser, Ground, Opening, Plot, Shown, Strike},
+    means::{LAG, of_chore},
+};
 pub use self::{
     coverage::{Coverage, Covered, Episode, Tries},
     play::{Ending, Stage},

@@ -19,7 +19,7 @@ use super::{
     Coverage, Episode, Search,
     choose::{Blow, Chooser, Ground, Opening, Plot, Shown, Strike},
 };
-use crate::{Ambush, Faults, Injector, Life, Order, inject::Positions};
+use crate::{Ambush, Faults, Injector, Order};
 
 /// How long the system is watched without a fault.
 const IDLE: Duration = Duration::from_millis(700);
@@ -92,22 +92,11 @@ impl<'a> Stage<'a> {
         seed: u64,
         tell: &mut dyn FnMut(&Coverage),
     ) -> Result<Ending, String> {
-        let (cluster, system) = self.injector.subject();
-        let chores = system
-            .administration()
-            .into_iter()
-            .flat_map(|it| cluster.nodes().iter().flat_map(|node| it.chores(node)));
-        let chores: std::collections::BTreeSet<String> = chores.map(|chore| chore.name).collect();
-        let ground = Ground {
-            nodes: cluster.nodes().len(),
-            has_leader: system.primaries().is_some(),
-            chores: chores.into_iter().collect(),
-            sees: self.injector.sees(),
-        };
+        let ground = Ground::of(self.injector);
         let mut chooser = Chooser::new(options, options.remembered()?, faults, ground, seed);
         let mut logs = BTreeMap::new();
         // What the nodes did before the run will not come again.
-        self.survey(&mut logs);
+        self.injector.survey(&mut logs);
         tell(&chooser.run);
         while !(self.is_over)() && options.strikes.is_none_or(|most| chooser.strikes() < most) {
             let (plot, from) = (chooser.next(), self.injector.now());
@@ -122,7 +111,7 @@ impl<'a> Stage<'a> {
                 faults,
                 moments: Vec::new(),
             };
-            let seen = self.survey(&mut logs);
+            let seen = self.injector.survey(&mut logs);
             chooser.learn(
                 &plot,
                 Shown {
@@ -316,14 +305,9 @@ impl<'a> Stage<'a> {
     /// Waits until the system is healthy. A process that has ended is reported, which ends the run unless a fault excuses it. In
     /// that case the process is started again.
     fn recovers(&self) -> bool {
-        let (cluster, _) = self.injector.subject();
         let (until, mut has_failed) = (Instant::now() + self.settle * PATIENCE, false);
         while !(self.is_over)() && Instant::now() < until {
-            let stays = cluster.on_each(cluster.nodes(), |node, _| {
-                let is_gone = self.injector.look_at(node) == Life::Gone && !(self.is_over)();
-                Ok(!is_gone || self.injector.revive(node) == Ok(true))
-            });
-            if !stays.into_iter().flatten().all(|stays| stays) {
+            if self.injector.revive_all(self.is_over).is_none() {
                 return false;
             }
             let is_quiet = has_failed || self.is_overloaded.load(Ordering::Relaxed);
@@ -363,25 +347,6 @@ impl<'a> Stage<'a> {
                 answer => return answer.ok(),
             }
         }
-    }
-
-    /// Returns how often each moment has come on all nodes since the last survey.
-    fn survey(&self, logs: &mut BTreeMap<String, Positions>) -> BTreeMap<String, u64> {
-        let (cluster, _) = self.injector.subject();
-        let surveys = cluster.on_each(cluster.nodes(), |node, _| {
-            Ok(self.injector.survey(node, logs.get(&node.name)))
-        });
-        let mut seen = BTreeMap::new();
-        for (node, survey) in cluster.nodes().iter().zip(surveys) {
-            let Ok(Some(survey)) = survey else {
-                continue;
-            };
-            logs.insert(node.name.clone(), survey.logs);
-            for (moment, count) in survey.seen {
-                *seen.entry(moment).or_default() += count;
-            }
-        }
-        seen
     }
 
     fn sleep(&self, time: Duration) {

@@ -170,8 +170,12 @@ impl<W: ?Sized> Director<'_, W> {
         };
         self.network.filter()?;
         let within = waiting.cue.within.unwrap_or(WITHIN);
-        let (until, watcher) = (Instant::now() + within.0, &mut waiting.watcher);
+        let (mut until, watcher) = (Instant::now() + within.0, &mut waiting.watcher);
         while self.goes_on(until) && watcher.thread.iter().any(|it| !it.is_finished()) {
+            // Work that is still going on may be what causes the moment.
+            if self.works.iter().any(|it| !it.1.is_finished()) {
+                until = Instant::now() + within.0;
+            }
             std::thread::sleep(BEAT * 2);
         }
         let ended = watcher.end().unwrap_or(Ok(None));

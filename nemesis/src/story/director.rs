@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, VecDeque},
-    sync::Arc,
+    sync::{Arc, atomic::AtomicBool},
     thread::JoinHandle,
     time::{Duration, Instant},
 };
@@ -15,14 +15,14 @@ use super::{
     Role, Step, Story, Told, Verb,
     ambush::Waiting,
     cast::Cast,
+    drawn::Drawn,
     groups::Groups,
     network::{Network, between},
     quiet::Quiet,
     strikes::Lasting,
-    tactics::{Means, Tactic, Tactician},
 };
 use crate::{
-    Faults, Injector, Progress, Switch,
+    Faults, Injector, Kind, Progress, Switch,
     scope::ALL,
     switch::{Link, Rule},
 };
@@ -81,7 +81,7 @@ pub struct Director<'a, W: ?Sized = dyn Fn() -> u64 + 'a> {
     pub(super) groups: Groups,
     /// The nodes among which a leader is looked for: the group of the present episode.
     pub(super) focus: Vec<usize>,
-    tactician: Option<Tactician>,
+    pub(super) drawn: Option<Drawn>,
     pub(super) quiet: Option<Quiet>,
     pub(super) due: VecDeque<Step>,
     pub(super) cast: Cast,
@@ -100,7 +100,9 @@ pub struct Director<'a, W: ?Sized = dyn Fn() -> u64 + 'a> {
     /// The nodes whose clients are delayed, each with the record of that fault.
     pub(super) detained: BTreeMap<usize, FaultEvent>,
     /// The work of operators, which goes on beside the next steps.
-    pub(super) works: Vec<JoinHandle<Result<(), String>>>,
+    pub(super) works: Vec<(Kind, JoinHandle<Result<(), String>>)>,
+    /// Whether the story is ending, so that no fault waits for its own end.
+    pub(super) is_closed: Arc<AtomicBool>,
     /// The work of a quiet story that still lacks its last part.
     pub(super) unfinished: Option<(Step, FaultId)>,
     pub(super) started: Option<Instant>,
@@ -137,24 +139,15 @@ impl<'a, W: ?Sized> Director<'a, W> {
         );
         let quiet = is_quiet.then(|| Quiet::new(injector, story, faults, seed));
         let due = VecDeque::from(story.steps().unwrap_or_default().to_vec());
-        let tactician = match story {
+        let drawn = match story {
             Story::Drawn(walk) if !is_quiet => {
                 let has_switch = network.switch.is_some();
-                let means = Means {
-                    kinds: faults.kinds(),
-                    chores: super::chores(injector, faults),
+                Some(Drawn::new(
+                    injector,
+                    (walk, faults, seed),
+                    &groups,
                     has_switch,
-                    can_detain: has_switch
-                        && walk
-                            .tactics
-                            .iter()
-                            .any(|it| matches!(it, Tactic::All | Tactic::Retry))
-                        && super::detention::can_detain(injector.subject().0),
-                };
-                Some(
-                    Tactician::new(walk, network.names.clone(), means, seed)?
-                        .among(groups.arenas()),
-                )
+                )?)
             }
             _ => None,
         };
@@ -177,7 +170,7 @@ impl<'a, W: ?Sized> Director<'a, W> {
             focus: (0..network.names.len()).collect(),
             groups,
             network,
-            tactician,
+            drawn,
             quiet: quiet.transpose()?,
             due,
             cast,
@@ -190,6 +183,7 @@ impl<'a, W: ?Sized> Director<'a, W> {
             lasting,
             detained: BTreeMap::new(),
             works,
+            is_closed: Arc::default(),
             unfinished: None,
             started,
             failovers,
@@ -211,14 +205,10 @@ impl<'a, W: ?Sized> Director<'a, W> {
             self.quiet = Some(quiet);
             return step;
         }
-        if let Some(tactician) = self
-            .tactician
-            .as_mut()
-            .filter(|_| time && self.due.is_empty())
-        {
-            self.due = tactician.episode().into();
+        if self.due.is_empty() {
+            self.next_episode(time);
         }
-        if self.tactician.is_none() && !self.due.is_empty() {
+        if self.drawn.is_none() && !self.due.is_empty() {
             self.progress().begin();
         }
         self.due.pop_front()
@@ -233,7 +223,7 @@ impl<'a, W: ?Sized> Director<'a, W> {
     /// Returns a last step of a drawn story if its last episode has changed the leader, which no next episode will notice.
     #[doc(hidden)]
     pub fn last_change(&mut self) -> Option<Told> {
-        self.tactician.as_ref()?;
+        self.drawn.as_ref()?;
         self.injector.subject().1.primaries()?;
         let (before, at) = (self.leader, self.injector.now());
         self.find_leader(&self.running());
@@ -262,14 +252,21 @@ impl<'a, W: ?Sized> Director<'a, W> {
 
     /// Takes note of the time of a failover, or that there was none.
     pub fn measured(&mut self, time: Option<Duration>) {
-        if let (None, [], Some(tactician)) = (time, &self.failovers[..], &mut self.tactician) {
-            tactician.must_crash = true;
+        if let (None, [], Some(drawn)) = (time, &self.failovers[..], &mut self.drawn) {
+            drawn.tactician.must_crash = true;
             self.failovers.push(FAILOVER.0);
         }
         // A packet filter returns long after its cut, so the time is too short.
         let least = FAILOVER.0 * u32::from(self.network.switch.is_none());
         self.failovers.extend(time.map(|it| it.max(least)));
         self.failovers.sort();
+    }
+
+    /// Takes note that no node leads, and for how long the calls of a node hang when it is cut off. That time stands for `T`.
+    #[doc(hidden)]
+    pub fn measured_without_leader(&mut self, hang: Duration) {
+        (self.drawn.iter_mut()).for_each(|it| it.tactician.is_leaderless = true);
+        self.measured(Some(hang));
     }
 
     /// Returns how much longer servers that were just started may need.
@@ -421,7 +418,8 @@ impl<'a, W: ?Sized> Director<'a, W> {
                 true => self.progress().spare(why),
                 false => self.progress().miss(why),
             }
-            self.infer(&among, self.failover() / 2)
+            let is_vain = among.len() < 2 || self.drawn.iter().any(|it| it.tactician.is_leaderless);
+            self.infer(&among, self.failover() / 2 * u32::from(!is_vain))
         });
         named.extend(among);
         named.retain(|at| self.groups.name(*at) == self.groups.name(leader));
@@ -541,6 +539,7 @@ impl<W: ?Sized + Fn() -> u64> Director<'_, W> {
         let (mut waiting, mut sprung) = (None, None);
         if step.moment.is_some() {
             let Some(ended) = self.await_moment(&step)? else {
+                self.note_strike(false);
                 return Ok(vain(step, false));
             };
             (waiting, sprung) = (Some(ended.0), ended.1);
@@ -555,6 +554,9 @@ impl<W: ?Sized + Fn() -> u64> Director<'_, W> {
             }
             return Ok(vain(step, true));
         };
+        if let Some(sprung) = &sprung {
+            self.note_strike(sprung.applied.contains(&true));
+        }
         let blows = waiting.as_mut().and_then(|it| it.blows.take());
         // A fault during a `look` would pass for a broken node.
         let looks_ahead = owner.is_none() && aimed.step.verb != Verb::Look;

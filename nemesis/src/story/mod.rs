@@ -4,13 +4,14 @@
 //! `step` and `when` have the language. `director` carries out every story, with `strikes` for the faults on nodes, `network`, `detention` and
 //! `election` for the links, and `ambush` for moments.
 //!
-//! A story in *episodes* does not wait between its steps, and `tactics` draws them. A *quiet* one does: `walk` draws its steps, and `quiet`
+//! A story in *episodes* does not wait between its steps, and `tactics` draws them for `drawn`. A *quiet* one does: `walk` draws its steps, and `quiet`
 //! expands them with the help of `cast`, which knows the state of each node.
 
 mod ambush;
 mod cast;
 mod detention;
 mod director;
+mod drawn;
 mod election;
 mod groups;
 mod network;
@@ -44,7 +45,7 @@ pub use self::{
     tally::Tally,
     teller::{Teller, Told},
 };
-use crate::{Cue, FaultSpec, Faults, Injector, Kind, TrackSpec};
+use crate::{Cue, FaultSpec, Faults, Injector, Kind, Search, TrackSpec};
 
 /// The kinds of fault that the steps of a story use.
 pub const KINDS: [Kind; 6] = [
@@ -56,7 +57,7 @@ pub const KINDS: [Kind; 6] = [
     Kind::MoveLeader,
 ];
 
-/// The same for a story in episodes.
+/// The same for a story in episodes. The tactic `random` and the tour take every kind.
 pub const EPISODE_KINDS: [Kind; 10] = [
     Kind::Partition,
     Kind::Kill,
@@ -104,6 +105,13 @@ pub struct Walk {
     pub strands: bool,
     /// Whether at most one node loses power in an episode.
     pub one_power_loss: bool,
+    /// The episodes that come first: `all` for those of the tour, or some of them, or kinds of fault.
+    #[doc(hidden)]
+    #[serde(deserialize_with = "crate::at::one_or_many")]
+    pub tour: Vec<String>,
+    /// If it is set, episodes also strike at moments, which are chosen as a search with these options would.
+    #[doc(hidden)]
+    pub moments: Option<Search>,
     /// The keys of a written story, which share the map. [`Story`] takes them out.
     quiet: Option<Vec<Step>>,
     episodes: Option<Vec<Step>>,
@@ -119,6 +127,8 @@ impl Default for Walk {
             partial: false,
             strands: false,
             one_power_loss: false,
+            tour: Vec::new(),
+            moments: None,
             quiet: None,
             episodes: None,
         }
@@ -130,7 +140,7 @@ impl Story {
     pub fn has_episodes(&self) -> bool {
         match self {
             Self::Written(steps) => steps.iter().any(|step| !step.is_quiet()),
-            Self::Drawn(walk) => !walk.tactics.is_empty(),
+            Self::Drawn(walk) => !walk.tactics.is_empty() || !walk.tour.is_empty(),
             Self::Quiet(_) => false,
             Self::Episodes(_) => true,
         }
@@ -193,6 +203,22 @@ impl Story {
             step.needs_switch() || step.verb.kind() == Some(Kind::Partition) && !step.is_quiet()
         };
         self.has_episodes() || self.steps().into_iter().flatten().any(is_of_links)
+    }
+
+    /// Returns the options with which drawn episodes choose moments, if they do.
+    #[doc(hidden)]
+    pub fn moments(&self) -> Option<&Search> {
+        match self {
+            Self::Drawn(walk) if self.has_episodes() => walk.moments.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// Returns whether drawn episodes can inject every kind of fault.
+    #[doc(hidden)]
+    pub fn takes_any_fault(&self) -> bool {
+        let is_open = |it: &Tactic| matches!(it, Tactic::All | Tactic::Random | Tactic::Routine);
+        matches!(self, Self::Drawn(walk) if !walk.tour.is_empty() || walk.tactics.iter().any(is_open))
     }
 
     /// Returns the moments for which steps wait.
@@ -266,7 +292,7 @@ impl<'de> Deserialize<'de> for Story {
         impl<'de> de::Visitor<'de> for Visitor {
             type Value = Story;
             fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                f.write_str("a list of steps, or a map with quiet, episodes, steps, tactics, majority or memory")
+                f.write_str("a list of steps, or a map with quiet, episodes, steps, tactics, tour, moments, majority or memory")
             }
             fn visit_unit<E: de::Error>(self) -> Result<Story, E> {
                 Ok(Story::Drawn(Walk::default()))
@@ -281,6 +307,9 @@ impl<'de> Deserialize<'de> for Story {
                     walk.episodes.take(),
                     walk == Walk::default(),
                 ) {
+                    (None, None, _) if walk.moments.is_some() && walk.tactics.is_empty() => {
+                        Err(de::Error::custom("`moments` needs `tactics`, such as all"))
+                    }
                     (None, None, _) => Ok(Story::Drawn(walk)),
                     (None, Some(steps), true) => Ok(Story::Episodes(steps)),
                     (Some(steps), None, true) => {

@@ -70,6 +70,11 @@ impl<'a> Network<'a> {
         FaultId(self.next.fetch_add(1, Ordering::Relaxed))
     }
 
+    /// Returns the number that the next fault will get.
+    pub(super) fn numbered(&self) -> u32 {
+        self.next.load(Ordering::Relaxed)
+    }
+
     pub(super) fn named(&self, nodes: &[usize]) -> Vec<String> {
         nodes.iter().map(|at| self.names[*at].clone()).collect()
     }

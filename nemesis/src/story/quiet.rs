@@ -278,6 +278,9 @@ impl<W: ?Sized> Director<'_, W> {
     /// Returns the sequences of steps that a quiet story has drawn.
     #[doc(hidden)]
     pub fn coverage(&self) -> Option<Coverage> {
+        if let Some(drawn) = &self.drawn {
+            return drawn.coverage();
+        }
         Some(Coverage {
             sequences: self.quiet.as_ref()?.walker.as_ref()?.own.clone(),
             ..Coverage::default()

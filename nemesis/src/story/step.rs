@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer, Serialize, de};
 
 use super::{defined, when};
 use crate::{
-    Cue, FaultSpec, Faults, Kind, Time, TimeRange, Trouble, Wrong, moment::THERE, scope::ALL,
+    Cue, Facts, FaultSpec, Faults, Kind, Time, TimeRange, Trouble, Wrong, moment::THERE, scope::ALL,
 };
 
 /// The largest number of calls in a step.
@@ -18,6 +18,9 @@ const BUSIEST: &str = "busiest";
 
 /// The word before the moment of a step.
 const ON: &str = "on";
+/// The words before the variety of an injected fault, and before its time.
+const AS: &str = "as";
+const FOR: &str = "for";
 
 /// The verb of a step that only waits for its moment.
 const AWAIT: Verb = Verb::Wait(While::Fixed(Time(Duration::ZERO)));
@@ -163,6 +166,10 @@ pub enum Verb {
     Look,
     /// Ends all faults. The program then restarts all nodes, lets each lead, and compares them.
     Audit,
+    /// Lets all workloads call at the run's rate, until the cluster settles.
+    Steady,
+    /// Lets no workload call by itself, until the cluster settles.
+    Quiet,
 }
 
 /// The part that a node plays when a step begins.
@@ -197,10 +204,16 @@ pub struct Step {
     /// The moment for which it waits.
     #[doc(hidden)]
     pub moment: Option<Box<Cue>>,
+    /// The variety of an injected fault: a value of its option `how` or `survive`.
+    #[doc(hidden)]
+    pub how: Option<String>,
+    /// The time after which an injected fault ends by itself. The next steps go on meanwhile.
+    #[doc(hidden)]
+    pub lasting: Option<While>,
 }
 
 /// The verbs that no further word belongs to.
-const PLAIN: [Verb; 30] = [
+const PLAIN: [Verb; 32] = [
     Verb::Write,
     Verb::Stop,
     Verb::Kill,
@@ -231,6 +244,8 @@ const PLAIN: [Verb; 30] = [
     Verb::Grow,
     Verb::Look,
     Verb::Audit,
+    Verb::Steady,
+    Verb::Quiet,
 ];
 
 impl Verb {
@@ -277,6 +292,8 @@ impl Verb {
             Self::End(_) => "end",
             Self::Look => "look",
             Self::Audit => "audit",
+            Self::Steady => "steady",
+            Self::Quiet => "quiet",
         }
     }
 
@@ -327,7 +344,33 @@ impl Step {
             is_one_way: false,
             is_busiest: false,
             moment: None,
+            how: None,
+            lasting: None,
         }
+    }
+
+    /// Returns the same step with a kill or a clean stop in place of its fault.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn instead(&self, verb: Verb) -> Self {
+        let verb = match (&self.verb, verb.kind()) {
+            (Verb::Inject(_), Some(kind)) => Verb::Inject(kind),
+            _ => verb,
+        };
+        Self {
+            verb,
+            how: None,
+            ..self.clone()
+        }
+    }
+
+    /// Returns what is known beforehand about the fault of a step that names its variety.
+    #[doc(hidden)]
+    pub fn facts(&self) -> Option<Facts> {
+        let fault = self
+            .fault(&Faults::default())
+            .filter(|_| self.how.is_some())?;
+        Some(Facts::foreseen(&fault, 0, self.moment.as_deref()))
     }
 
     /// Returns whether the step has at most one name.
@@ -345,7 +388,7 @@ impl Step {
             || matches!(
                 self.verb,
                 Verb::Inject(_) | Verb::End(_) | Verb::Look | Verb::Audit
-            )
+            ) && self.lasting.is_none()
             || self.verb == AWAIT && self.moment.is_some()
     }
 
@@ -358,8 +401,14 @@ impl Step {
     pub(super) fn needs_episodes(&self) -> bool {
         matches!(
             self.verb,
-            Verb::Send(_) | Verb::Load | Verb::Flood | Verb::Drip | Verb::Agree
-        )
+            Verb::Send(_)
+                | Verb::Load
+                | Verb::Flood
+                | Verb::Drip
+                | Verb::Agree
+                | Verb::Steady
+                | Verb::Quiet
+        ) || self.lasting.is_some()
     }
 
     /// Returns whether a walk could have drawn the step, but for its moment.
@@ -417,7 +466,10 @@ impl Step {
             }
             _ => {}
         }
-        Some(fault)
+        match &self.how {
+            Some(how) => variety(&fault, how).ok(),
+            None => Some(fault),
+        }
     }
 
     /// Returns the moment of the step in words, if it has one.
@@ -439,6 +491,17 @@ impl Step {
             _ => "and",
         }
     }
+}
+
+/// Returns the fault with only this variety.
+fn variety(fault: &FaultSpec, word: &str) -> Result<FaultSpec, serde_json::Error> {
+    let key = match fault.kind() {
+        Kind::LoseUnsynced => "survive",
+        _ => "how",
+    };
+    let mut written = serde_json::json!(fault);
+    written[fault.kind().word()][key] = word.into();
+    serde_json::from_value(written)
 }
 
 /// Reads a verb with the word that belongs to it. An error continues a sentence about the step.
@@ -514,9 +577,14 @@ impl Step {
             ..Self::of(verb(&mut words)?)
         };
         let takes_nodes = match step.verb {
-            Verb::Settle | Verb::Load | Verb::Wait(_) | Verb::End(_) | Verb::Look | Verb::Audit => {
-                false
-            }
+            Verb::Settle
+            | Verb::Load
+            | Verb::Wait(_)
+            | Verb::End(_)
+            | Verb::Look
+            | Verb::Audit
+            | Verb::Steady
+            | Verb::Quiet => false,
             Verb::Inject(kind) => FaultSpec::of(kind).fault_mut().aim(ALL),
             _ => true,
         };
@@ -529,6 +597,7 @@ impl Step {
         let joints: &[&str] = match step.verb {
             Verb::Elect => &["among"],
             Verb::Chore(_) => &["to"],
+            Verb::Inject(_) => &[AS, FOR],
             _ if of_links => &["to", "and"],
             _ => &[],
         };
@@ -547,7 +616,24 @@ impl Step {
             step.role = roles.find(|role| words.next_if_eq(&role.word()).is_some());
             step.node = words.next_if(|it| !joints.contains(it)).map(str::to_owned);
         }
-        if let Some(joint) = words.next_if(|it| joints.contains(it)) {
+        if let Verb::Inject(kind) = step.verb {
+            if words.next_if_eq(&AS).is_some() {
+                let how = words
+                    .next()
+                    .ok_or("needs a variety of the fault after \"as\"")?;
+                variety(&FaultSpec::of(kind), how)
+                    .map_err(|e| format!("names no variety of {kind}: {e}"))?;
+                step.how = Some(how.to_owned());
+            }
+            if words.next_if_eq(&FOR).is_some() {
+                let time = words.next().and_then(While::read);
+                step.lasting =
+                    Some(time.ok_or("needs a time after \"for\", such as 50ms or 0.5T")?);
+            }
+            if has_moment && step.lasting.is_some() {
+                return Err("waits for a moment, and so must be ended by a later step".to_owned());
+            }
+        } else if let Some(joint) = words.next_if(|it| joints.contains(it)) {
             let others = words
                 .next()
                 .ok_or_else(|| format!("needs nodes after {joint:?}"))?;
@@ -592,12 +678,17 @@ impl fmt::Display for Step {
         }
         let others = self.others.as_deref();
         let moment = self.moment.as_deref().map(when::write);
+        let lasting = self.lasting.map(|it| it.to_string());
         let words = [
             self.is_busiest.then_some(BUSIEST),
             self.role.map(Role::word),
             self.node.as_deref(),
             others.map(|_| self.joint()),
             others,
+            self.how.as_ref().map(|_| AS),
+            self.how.as_deref(),
+            lasting.as_ref().map(|_| FOR),
+            lasting.as_deref(),
             moment.as_ref().map(|_| ON),
             moment.as_deref(),
         ];

@@ -2,13 +2,16 @@
 
 use std::{
     sync::{Arc, atomic::Ordering},
-    thread::JoinHandle,
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 use history::{Outcome, fault::FaultId};
 
-use super::{Role, Step, Verb, director::Director, network::heal};
+use super::{
+    Role, Step, Verb,
+    director::{BEAT, Director},
+    network::heal,
+};
 use crate::{Carried, FaultSpec, Injector, Kind, Order, inject::at_once, moment::THERE};
 
 /// A fault that is in force on a node.
@@ -48,6 +51,7 @@ impl<W: ?Sized> Director<'_, W> {
     pub(super) fn ending(&self, step: &Step) -> Option<Verb> {
         let kind = match step.verb {
             Verb::Replace => return None,
+            _ if step.lasting.is_some() => return None,
             // It is verified by probes, and takes the options of `partition`.
             Verb::Cut if self.is_quiet() && step.is_single() => Kind::Partition,
             Verb::Inject(kind) => kind,
@@ -198,16 +202,18 @@ impl<W: ?Sized> Director<'_, W> {
         results.into_iter().collect()
     }
 
-    /// Ends the faults of a kind, or all.
+    /// Ends the faults of a kind, or all. If the kind is named, also waits for those that end by themselves.
     pub(super) fn end_kind(&mut self, kind: Option<Kind>) -> Result<(), String> {
         let is_meant = |own: Kind| kind.is_none_or(|it| it == own);
+        let is_at_work = self.works.iter().any(|it| Some(it.0) == kind);
         let has_links = self.links().is_some() || !self.detained.is_empty();
         if is_meant(Kind::Partition) && has_links {
             self.open_links()?;
-        } else if !self.lasting.iter().any(|it| is_meant(it.kind)) {
+        } else if !is_at_work && !self.lasting.iter().any(|it| is_meant(it.kind)) {
             self.progress().spare("no such fault was in force");
         }
         self.lift(|it| is_meant(it.kind) && it.end != Verb::Grow)?;
+        self.join(|it| Some(it) == kind)?;
         match is_meant(Kind::Membership) {
             true => self.grow(&self.removed()),
             false => Ok(()),
@@ -222,10 +228,17 @@ impl<W: ?Sized> Director<'_, W> {
         results.into_iter().collect()
     }
 
-    /// Begins the work of an operator. A quiet story waits for it, and leaves only its last part to [`finish`](Self::finish).
+    /// Begins the work of an operator, or a fault that ends by itself. A quiet story waits for it, and leaves only its last part to [`finish`](Self::finish).
     pub(super) fn work(&mut self, step: &Step) -> Option<FaultId> {
         let (spec, fault) = (step.fault(self.faults)?, self.network.number());
-        let seed = self.seed_of(fault);
+        let (kind, seed) = (spec.kind(), self.seed_of(fault));
+        let lasting = step
+            .lasting
+            .map_or(Duration::ZERO, |it| it.of(self.failover()));
+        if spec.restarts() {
+            self.started = Some(Instant::now() + lasting);
+        }
+        let is_closed = Arc::clone(&self.is_closed);
         let (progress, current) = (self.progress().clone(), self.progress().current());
         progress.order(current, fault);
         let has_struck = self.waiting.as_ref().map(|it| Arc::clone(&it.has_struck));
@@ -246,10 +259,18 @@ impl<W: ?Sized> Director<'_, W> {
             !matches!(outcome, Outcome::Fail(_))
         };
         match self.shared.filter(|_| !self.is_quiet()).map(Arc::clone) {
-            Some(injector) => self.works.push(std::thread::spawn(move || {
-                attempt(&injector);
-                heal(&injector, fault)
-            })),
+            Some(injector) => self.works.push((
+                kind,
+                std::thread::spawn(move || {
+                    let until = attempt(&injector).then(|| Instant::now() + lasting);
+                    while until.is_some_and(|it| Instant::now() < it)
+                        && !is_closed.load(Ordering::Relaxed)
+                    {
+                        std::thread::sleep(BEAT * 10);
+                    }
+                    heal(&injector, fault)
+                }),
+            )),
             None => self.unfinished = Some(attempt(self.injector).then(|| (step.clone(), fault))?),
         }
         Some(fault)
@@ -258,10 +279,21 @@ impl<W: ?Sized> Director<'_, W> {
     /// Waits until the operators are done.
     pub(super) fn finish(&mut self) -> Result<(), String> {
         let last = self.unfinished.take();
-        let mut results = Vec::from_iter(last.map(|(_, fault)| heal(self.injector, fault)));
-        let works = self.works.drain(..).map(JoinHandle::join);
-        results.extend(works.map(|it| it.unwrap_or_else(|panic| std::panic::resume_unwind(panic))));
-        results.into_iter().collect()
+        let healed = last.map_or(Ok(()), |(_, fault)| heal(self.injector, fault));
+        healed.and(self.join(|_| true))
+    }
+
+    /// Waits for the work of these kinds.
+    fn join(&mut self, is_meant: impl Fn(Kind) -> bool) -> Result<(), String> {
+        let works = Vec::from_iter(self.works.extract_if(.., |it| is_meant(it.0)));
+        while works.iter().any(|it| !it.1.is_finished()) {
+            self.is_closed.fetch_or((self.is_over)(), Ordering::Relaxed);
+            std::thread::sleep(BEAT);
+        }
+        let results = works.into_iter().map(|it| it.1.join());
+        results
+            .map(|it| it.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+            .collect()
     }
 
     /// Adds those of the nodes that were removed, one after the other.
@@ -274,6 +306,7 @@ impl<W: ?Sized> Director<'_, W> {
     /// Ends all faults, waits for the operators, and adds the nodes that were removed.
     pub fn heal_all(&mut self) -> Result<(), String> {
         self.call_off();
+        self.is_closed.store(true, Ordering::Relaxed);
         self.settle().and(self.grow(&self.removed()))
     }
 

@@ -38,6 +38,14 @@ pub struct Covered {
     pub tactics: BTreeMap<String, u64>,
     /// The number of changes of leader that these have seen.
     pub leaders: u64,
+    /// The episodes of the tour that have not run, if the hunt has a tour. Before it begins, that is `all`.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tour: Option<Vec<String>>,
+    /// Whether the budget has ended while the tour was going on.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub tour_ran_out: bool,
     /// What the user has asked for, and what has become of it in all clusters together.
     #[doc(hidden)]
     pub account: Account,
@@ -85,6 +93,14 @@ impl Covered {
             .zip(other.evidence)
             .and_then(|(a, b)| a.plus(b));
         self.add_episodes(&other.tactics, other.leaders);
+        if let Some(theirs) = &other.tour
+            && self
+                .tour
+                .as_ref()
+                .is_none_or(|it| theirs.len() < it.len() && theirs != &["all"] || it == &["all"])
+        {
+            (self.tour, self.tour_ran_out) = (Some(theirs.clone()), other.tour_ran_out);
+        }
         self.account.add(&other.account);
         self.warnings.extend(other.warnings.clone());
         self.calls += other.calls;
@@ -141,6 +157,7 @@ impl Hunt {
             named("workloads: ", workloads.difference(&tried), ""),
             named("faults: ", &(&kinds - &injected) - &verified, ""),
             Moments::of_map(map).spared(),
+            named("of the tour: ", covered.tour.iter().flatten(), ""),
         ];
         let in_vain = [
             named("workloads: ", tried.difference(&judged), ""),

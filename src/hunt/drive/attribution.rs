@@ -144,10 +144,10 @@ impl Drive<'_> {
                 Answer::Open
             });
         };
-        let until = self
-            .state()
-            .closing
-            .unwrap_or(self.terms.budget + self.overtime());
+        let until = match suspect.is_accepted {
+            true => self.terms.budget + self.overtime(),
+            false => self.state().closing.unwrap_or(self.terms.budget),
+        };
         let answer = inquire((&alone, whole), if is_state { 1 } else { most }, |replay| {
             let (tried, runs) = self.attempt(job, replay, until)?;
             self.discard(&runs).map(|()| tried.shows())

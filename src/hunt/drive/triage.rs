@@ -6,7 +6,7 @@ use reports::{escape::inert, hunt::Standing};
 use serde_json::json;
 use subject::exit::Failure;
 
-use super::Drive;
+use super::{Drive, State};
 use crate::{
     config::DEFAULT_FILE,
     hunt::{
@@ -21,15 +21,21 @@ use crate::{
     },
 };
 
-/// Confirming bugs gets one part in so many of the budget while the search lasts. Finding their causes gets as much after it.
+/// Confirming bugs gets one part in so many of the budget while the search lasts. Finding their causes gets the last such part, and
+/// may take as much beyond the budget.
 const EXAMINING: u32 = 10;
-/// The least time for the second, unless that is more than twice the budget.
+/// The least time for the tries that decide whether a finding is an accepted bug, unless that is more than twice the budget.
 const LEAST: Duration = Duration::from_secs(90);
 /// No try of an earlier bug is begun after one part in so many of the budget.
 const RETRYING: u32 = 3;
 
 impl Drive<'_> {
-    /// Returns the time that experiments may take after the search.
+    /// Returns the end of the budget that the search leaves to the bugs which wait for experiments.
+    pub(super) fn reserved(&self, state: &State) -> Duration {
+        self.terms.budget / EXAMINING * u32::from(!state.waiting.is_empty())
+    }
+
+    /// Returns the time beyond the budget for the tries on which the verdict depends.
     pub(super) fn overtime(&self) -> Duration {
         (self.terms.budget / EXAMINING).max(LEAST.min(self.terms.budget * 2))
     }
@@ -199,7 +205,7 @@ impl Drive<'_> {
             .count();
         let until = *state
             .closing
-            .get_or_insert(self.terms.budget.max(now + self.overtime()));
+            .get_or_insert(self.terms.budget + self.terms.budget / EXAMINING);
         let deadline = Instant::now() + until.saturating_sub(now) / (1 + rivals as u32 / 2);
         state.waiting = waiting;
         drop(state);

@@ -6,11 +6,8 @@ use nemesis::{Filesystem, Kind, Time};
 use serde_json::json;
 use subject::exit::Failure;
 
-use super::Swarm;
-use crate::{
-    config::{CRASHES, FOR_CRASHES, Layers},
-    hunt::{deck::Deck, stress::Stress},
-};
+use super::{Draft, Swarm};
+use crate::config::{CRASHES, FOR_CRASHES};
 
 /// The number of states of each class that are tried at the first turn. Each later turn has four times as many.
 const ROUNDS: u32 = 8;
@@ -53,14 +50,21 @@ impl Swarm {
     /// Sets the faults, the load and the schedule of a cluster. Returns the name under which it is remembered. `setup` counts from 0.
     pub(super) fn crashes(
         &self,
-        deck: &mut Deck,
+        draft: &mut Draft<'_>,
         turn: &Turn<'_>,
-        (setup, stress): (usize, &Stress<'_>),
-        layers: &mut Layers,
+        setup: usize,
     ) -> Result<String, Failure> {
+        self.one_workload(draft, CRASHES)?;
+        let Draft {
+            deck,
+            layers,
+            nodes,
+            kinds,
+            ..
+        } = draft;
         let kinds = [Kind::Kill, Kind::LoseUnsynced]
             .into_iter()
-            .filter(|kind| stress.has(*kind));
+            .filter(|kind| kinds.contains(kind));
         let kinds = Vec::from_iter(kinds.map(Kind::word));
         if kinds.is_empty() {
             return Err(Failure::usage("no safe setup withstands a crash"));
@@ -71,8 +75,7 @@ impl Swarm {
         let of_setup = (self.setups.len() > 1).then(|| format!(" in setup {}", setup + 1));
         let (workload, faults) = (config.workload.0, config.faults.name());
         let name = format!(
-            "{workload} on {}{} with {faults}",
-            stress.nodes,
+            "{workload} on {nodes}{} with {faults}",
             of_setup.unwrap_or_default()
         );
         if turn.exhausted.contains(&name) {

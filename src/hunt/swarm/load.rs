@@ -1,138 +1,244 @@
-//! Draws what the clients of a cluster do: the workload, its sizes, and how hard and how patiently they work.
+//! Draws what the clients of a cluster do: the workloads, their sizes, and how hard they work.
 
-use nemesis::Kind;
+use reports::together::AND;
 use serde_yaml::Value;
 use subject::exit::Failure;
 use workloads::{
-    Consumers, ListAppend, Logs, Queues, Revisions, RwRegister, Sets, Tables, UniqueIds, Watches,
+    Consumers, ListAppend, Logs, Queues, Revisions, RwRegister, Sets, Tables, Watches,
     Workload as _,
 };
 
-use super::{Swarm, WORKLOAD, allows};
+use super::{Draft, HUNT, Swarm, WORKLOAD, allows};
 use crate::{
-    config::{Layers, Rate, can_be_read},
-    execute::survey::Abilities,
-    hunt::{
-        deck::{Deck, name},
-        setup::Setup,
-        stress::Manner,
-    },
+    config::{CRASHES, SWEEP, WorkloadName, can_be_read},
     registry,
+    repeat::shrink::sizes,
 };
 
-const RATES: &[(&str, f64)] = &[
-    ("30/s", 1.0),
-    ("200/s", 3.0),
-    ("1000/s", 1.5),
-    ("unlimited", 1.0),
-];
-const CLIENTS: &[(&str, f64)] = &[("2n", 1.0), ("4n", 2.0), ("24", 1.0)];
-const READS: &[(f64, f64)] = &[(0.1, 2.0), (0.5, 2.0), (0.8, 1.0)];
-/// The time after which impatient clients give up a call. Most pauses and stalls last longer, so the server finds requests that
-/// nobody waits for.
-const IMPATIENT: &str = "1s";
+/// The calls of each workload in a second, and the most of all together.
+const RATES: [u32; 3] = [30, 100, 300];
+const MOST: u32 = 1000;
+const READS: [f64; 3] = [0.1, 0.5, 0.8];
+/// The share of the mixes that have a workload, and of those that have one whose bug is known. It may have further bugs.
+const MIXED: (f64, f64) = (0.8, 0.25);
+/// The share of clusters with a single workload. Some levels can be checked only then.
+const ALONE: f64 = 0.1;
+/// The number of clusters that may fail to start with a workload which has never run, before it is left out.
+const DOUBTS: u32 = 3;
 
-/// Returns how often a workload is drawn, compared with the others. Those come more often that reach parts of a server which no other
-/// does, or that notice every lost write.
-fn weight(workload: &str, manner: Manner) -> f64 {
-    match (workload, manner) {
-        // Without faults, most bugs are in isolation, and lists show most about it.
-        (ListAppend::NAME, Manner::Contention) => 20.0,
-        (Tables::NAME, Manner::Contention) => 15.0,
-        (RwRegister::NAME | Revisions::NAME | Consumers::NAME, Manner::Contention) => 3.0,
-        (_, Manner::Contention) => 0.5,
-        // In these, the reads after a crash show every write that was lost or made twice.
-        (
-            ListAppend::NAME | Sets::NAME | Queues::NAME | Logs::NAME | Revisions::NAME,
-            Manner::Crashes,
-        ) => 8.0,
+/// Returns how often a workload comes first or alone, compared with the others.
+fn weight(workload: &str, purpose: &str) -> f64 {
+    match (workload, purpose) {
+        // Without faults, most bugs are in isolation, which these show best.
+        (ListAppend::NAME | Tables::NAME, SWEEP) => 20.0,
         // Each crash state would have to wait for the messages that were held.
-        (Consumers::NAME, Manner::Crashes) => 0.01,
-        (_, Manner::Crashes) => 1.0,
-        // Each of their reads shows all writes so far, and calls without an answer cost their checkers nothing.
-        (ListAppend::NAME, Manner::Replication) => 12.0,
-        (Sets::NAME | Logs::NAME | Revisions::NAME, Manner::Replication) => 6.0,
-        (_, Manner::Replication) => {
-            if can_be_read(workload) {
-                1.0
-            } else {
-                0.5
-            }
-        }
-        // These follow the state of a node while it is replaced by a snapshot.
-        (Watches::NAME | Revisions::NAME | Logs::NAME | Queues::NAME, Manner::Behind) => 6.0,
-        (
-            ListAppend::NAME
-            | Watches::NAME
-            | Queues::NAME
-            | Tables::NAME
-            | Revisions::NAME
-            | Consumers::NAME,
-            _,
-        ) => 3.0,
-        (Logs::NAME | Sets::NAME, _) => 1.5,
-        (UniqueIds::NAME, _) => 0.5,
+        (Consumers::NAME, CRASHES) => 0.01,
+        // Their reads show every write that was lost or made twice, and calls without an answer cost their checkers nothing.
+        (ListAppend::NAME | Sets::NAME | Revisions::NAME, _)
+        | (Queues::NAME | Logs::NAME, CRASHES) => 8.0,
+        (RwRegister::NAME, SWEEP) => 3.0,
         _ => 1.0,
     }
 }
 
 impl Swarm {
-    /// Returns whether the user has chosen the workload `command`. No target lists it, and it makes no single calls.
+    /// Returns whether the user has chosen only the workload `command`. No target lists it, and it makes no single calls.
     pub(super) fn runs_commands(&self) -> bool {
         self.config.workload.0 == subject::command::NAME
     }
 
-    /// Draws the workload. `version` is that of the server, if it is known.
-    pub(super) fn workload(
-        &self,
-        deck: &mut Deck,
-        (setup, version): (&Setup, Option<&str>),
-        (abilities, manner): (&Abilities, Manner),
-        layers: &mut Layers,
-    ) -> Result<(), Failure> {
-        let mut served = abilities.workloads.clone();
-        served.extend(
-            self.runs_commands()
-                .then(|| subject::command::NAME.to_owned()),
-        );
+    /// Returns the workloads that a cluster may have.
+    fn served(&self, draft: &Draft<'_>) -> Result<Vec<&'static str>, Failure> {
+        let served = draft
+            .abilities
+            .workloads
+            .iter()
+            .filter_map(|it| subject::named(it).ok());
+        let mut served = Vec::from_iter(served.map(|it| it.name).chain([subject::command::NAME]));
         served.retain(|name| match self.is_free(WORKLOAD) {
-            true => allows(setup, name) && setup.is_ready_for(name, version),
-            false => self.config.all_workloads().contains(&name.as_str()),
+            true => {
+                *name != subject::command::NAME
+                    && allows(draft.setup, name)
+                    && draft.setup.is_ready_for(name, draft.version)
+            }
+            false => self.config.all_workloads().contains(name),
         });
-        served.retain(|name| manner != Manner::Story || can_be_read(name));
-        let weighted = served.iter().map(|it| (name(it), weight(it, manner)));
-        let at = deck.share(&manner.workloads(), weighted);
-        let workload = at.map(|at| &served[at]).ok_or_else(|| {
+        let doubt = |name: &&str| {
+            draft
+                .now
+                .known
+                .doubts
+                .get(name)
+                .copied()
+                .unwrap_or_default()
+        };
+        let least = served.iter().map(doubt).min().ok_or_else(|| {
             Failure::usage(format!(
                 "{} does not serve the workload {}; it serves {}",
                 registry::name_of(&self.config.target.adapter),
                 self.config.workload.0,
-                abilities.workloads.join(", ")
+                draft.abilities.workloads.join(", ")
             ))
         })?;
-        if self.config.beside.is_empty() {
-            return self.put(layers, WORKLOAD, workload);
-        }
-        // The user's workloads take turns at being steered. Crash states and sweeps have only that one.
-        let mut all = self.config.all_workloads();
-        all.retain(|it| it == workload || !matches!(manner, Manner::Crashes | Manner::Contention));
-        all.sort_by_key(|it| it != workload);
-        layers.set(
-            WORKLOAD,
-            all.join(reports::together::AND).into(),
-            super::HUNT,
-        )
+        served.retain(|it| doubt(it) < DOUBTS.max(least + 1) || !self.is_free(WORKLOAD));
+        Ok(served)
     }
 
-    /// Draws the calls that the workload leaves out. A bug in one kind of call would otherwise hide those in all others.
-    pub(super) fn leave_out_calls(
+    /// Draws one of these workloads, which has had least turns for its weight. One whose bug is known has few.
+    fn turn(
         &self,
-        deck: &mut Deck,
-        layers: &mut Layers,
-    ) -> Result<(), Failure> {
-        if layers.config()?.workload.0 != Revisions::NAME
-            || deck.word("calls", &[("all", 1.0), ("some", 2.0)]) == "all"
+        draft: &mut Draft<'_>,
+        mut all: Vec<&'static str>,
+        purpose: &str,
+    ) -> &'static str {
+        let is_new = |name: &&str| !draft.now.known.workloads.contains(*name);
+        if all.iter().any(is_new) && !draft.deck.chance(MIXED.1) {
+            all.retain(is_new);
+        }
+        // A user's program cannot be steered.
+        all.retain(|it| *it != subject::command::NAME || self.runs_commands());
+        let weighted = all.iter().map(|it| (it, weight(it, purpose)));
+        let at = draft
+            .deck
+            .share(&format!("workload of {purpose}"), weighted);
+        at.map_or(self.config.workload.0, |at| all[at])
+    }
+
+    /// Draws the only workload of crash states or of a sweep.
+    pub(super) fn one_workload(
+        &self,
+        draft: &mut Draft<'_>,
+        purpose: &str,
+    ) -> Result<&'static str, Failure> {
+        let name = self.turn(draft, self.served(draft)?, purpose);
+        draft.layers.set(WORKLOAD, name.into(), HUNT)?;
+        self.leave_out_calls(draft, name).map(|()| name)
+    }
+
+    /// Lets many clients of one workload contend for few keys, as fast as they can.
+    pub(super) fn contend(&self, draft: &mut Draft<'_>) -> Result<(), Failure> {
+        let name = self.one_workload(draft, SWEEP)?;
+        self.put(&mut draft.layers, "run.rate", "unlimited")?;
+        self.put(
+            &mut draft.layers,
+            "run.concurrency",
+            draft.deck.one("crowd", &["24", "12"]),
+        )?;
+        self.sizes(draft, name, true)
+    }
+
+    /// Draws the workloads of a live cluster, with their sizes and their rate. The first is the one that episodes steer.
+    pub(super) fn mix(&self, draft: &mut Draft<'_>) -> Result<Vec<&'static str>, Failure> {
+        let (served, known, is_tour) = (
+            self.served(draft)?,
+            draft.now.known,
+            !draft.now.tour.is_empty(),
+        );
+        let is_alone = !is_tour && self.is_free(WORKLOAD) && draft.deck.chance(ALONE);
+        let are_rivals = |one: &str, other: &str| {
+            draft
+                .abilities
+                .rivals
+                .contains(&(one.to_owned(), other.to_owned()))
+        };
+        // The steered workload should have reads to send. One that shares its cluster with no other must come first to come at all.
+        let mut firsts = served.clone();
+        let is_led = |name: &str| {
+            served
+                .iter()
+                .any(|it| can_be_read(it) && !are_rivals(it, name))
+        };
+        firsts.retain(|it| can_be_read(it) || is_alone || !is_led(it));
+        let mut all = vec![self.turn(draft, firsts, "episodes")];
+        let (
+            Draft {
+                deck, abilities, ..
+            },
+            mut others,
+        ) = (&mut *draft, served);
+        // Of two rivals, each has its turn.
+        let turn = deck.visit("mix", "any") as usize % others.len();
+        others.rotate_left(turn);
+        for name in others.into_iter().filter(|_| !is_alone) {
+            let share = match known.workloads.contains(name) {
+                true => MIXED.1,
+                false if is_tour => 1.0,
+                false => MIXED.0,
+            };
+            // Of the workloads that may have kept a cluster from starting, one at a time shows which it is.
+            let is_doubted = |it: &str| known.doubts.contains_key(it);
+            let clashes = |it: &&str| {
+                abilities
+                    .rivals
+                    .contains(&((*it).to_owned(), name.to_owned()))
+                    || is_doubted(it) && is_doubted(name)
+            };
+            if !all.contains(&name)
+                && (!self.is_free(WORKLOAD) || !all.iter().any(clashes) && deck.chance(share))
+            {
+                all.push(name);
+            }
+        }
+        all[1..].sort_unstable();
+        draft.layers.set(WORKLOAD, all.join(AND).into(), HUNT)?;
+        let each = if is_tour {
+            Some(RATES[1])
+        } else {
+            draft.deck.one("rate of each", &RATES)
+        };
+        let each = each.unwrap_or(MOST) * if all.len() == 1 { 3 } else { 1 };
+        self.put(
+            &mut draft.layers,
+            "run.rate",
+            format!("{}/s", MOST.min(each * all.len() as u32)),
+        )?;
+        self.put(
+            &mut draft.layers,
+            "run.reads",
+            draft.deck.one("reads", &READS),
+        )?;
+        for name in &all {
+            self.leave_out_calls(draft, name)?;
+            self.sizes(draft, name, false)?;
+        }
+        Ok(all)
+    }
+
+    /// Mostly gives the steered workload one key at a time, so that each read shows the write before it. The other workloads keep their
+    /// many. Transactions keep their steps where they may cross shards.
+    pub(super) fn focus(&self, draft: &mut Draft<'_>) -> Result<(), Failure> {
+        let config = draft.layers.config()?;
+        let (name, has) = (config.workload.0, |size| {
+            sizes(&config).iter().any(|it| it.0 == size)
+        });
+        let may_cross = [ListAppend::NAME, RwRegister::NAME].contains(&name)
+            && (!draft.abilities.leader || self.survey.led_groups > 1);
+        let usually = if config.beside.is_empty() { 1.0 } else { 4.0 };
+        if !can_be_read(name)
+            || !has("keys")
+            || may_cross && draft.nodes > 1
+            || draft
+                .deck
+                .weighted("one key", &[(true, usually), (false, 1.0)])
+                == Some(false)
         {
+            return Ok(());
+        }
+        self.put(&mut draft.layers, &format!("workloads.{name}.keys"), 1)?;
+        if name == ListAppend::NAME {
+            self.put(&mut draft.layers, "workloads.list-append.steps", 1)?;
+            self.put(&mut draft.layers, "workloads.list-append.writes", 128)?;
+        }
+        Ok(())
+    }
+
+    /// Draws the calls that a workload leaves out. A bug in one kind of call would otherwise hide those in all others.
+    fn leave_out_calls(
+        &self,
+        Draft { deck, layers, .. }: &mut Draft<'_>,
+        name: &str,
+    ) -> Result<(), Failure> {
+        if name != Revisions::NAME || deck.word("calls", &[("all", 1.0), ("some", 2.0)]) == "all" {
             return Ok(());
         }
         self.put(
@@ -142,46 +248,16 @@ impl Swarm {
         )
     }
 
-    /// Draws the rate, the clients, the share of reads and the sizes of the workload. Returns true if the rate is unlimited.
-    pub(super) fn load(
+    /// Draws the sizes of a workload: small ones if its clients `contend`.
+    fn sizes(
         &self,
-        deck: &mut Deck,
-        manner: Manner,
-        layers: &mut Layers,
-    ) -> Result<bool, Failure> {
-        let contends = manner == Manner::Contention;
-        let (rate, clients) = match manner {
-            Manner::Contention => ("unlimited", deck.word("crowd", &[("12", 1.0), ("24", 2.0)])),
-            Manner::Behind => ("unlimited", "24"),
-            _ => (deck.word("rate", RATES), deck.word("clients", CLIENTS)),
-        };
-        self.put(layers, "run.rate", rate)?;
-        self.put(layers, "run.concurrency", clients)?;
-        match manner {
-            Manner::Contention => {}
-            Manner::Behind => self.put(layers, "run.reads", READS[0].0)?,
-            _ => self.put(layers, "run.reads", deck.weighted("reads", READS))?,
-        }
-        let config = layers.config()?;
-        let name = config.workload.0;
-        // Calls without a result make some checks slow, and a watch or a poll needs its connection for longer.
-        let bears = [
-            ListAppend::NAME,
-            RwRegister::NAME,
-            Sets::NAME,
-            Tables::NAME,
-            Revisions::NAME,
-        ]
-        .contains(&name);
-        let stalls = |kind: &Kind| matches!(kind, Kind::Pause | Kind::Disk);
-        let stalls = config.faults.kinds().iter().any(stalls);
-        if stalls && bears && deck.weighted("impatient", &[(true, 2.0), (false, 1.0)]) == Some(true)
-        {
-            self.put(layers, "run.op_timeout", IMPATIENT)?;
-        }
-        let workload = subject::named(name)?.workload;
-        let Some((workload, settings)) = workload.zip(config.workloads.of(config.workload)) else {
-            return Ok(false);
+        Draft { deck, layers, .. }: &mut Draft<'_>,
+        name: &'static str,
+        contend: bool,
+    ) -> Result<(), Failure> {
+        let settings = layers.config()?.workloads.of(WorkloadName(name));
+        let Some((workload, settings)) = subject::named(name)?.workload.zip(settings) else {
+            return Ok(());
         };
         let settings = workload.settings.to_yaml(&settings);
         let usual = |setting: &str| settings.get(setting).and_then(Value::as_u64);
@@ -190,20 +266,20 @@ impl Swarm {
             sizes.extend(usual(setting).map(|n| match name {
                 // Controllers have hundreds of watches on one connection.
                 Watches::NAME => (setting, vec![n, n * 100]),
-                _ if contends => (setting, vec![n.div_ceil(2).max(2)]),
+                _ if contend => (setting, vec![n.div_ceil(2).max(2)]),
+                // Transactions that conflict seldom get as far as a commit on several shards.
+                _ if self.survey.led_groups > 1 => (setting, vec![n * 2, n * 8]),
                 _ => (setting, vec![n.div_ceil(2).max(2), n, n * 4]),
             }));
         }
         // Transactions conflict most on keys that are new, so some clusters replace their keys after a few writes.
         if let Some((steps, writes)) = usual("steps").zip(usual("writes")) {
             sizes.push(("steps", vec![steps, steps * 2]));
-            sizes.push(("writes", vec![4, if contends { 8 } else { writes }]));
+            sizes.push(("writes", vec![4, if contend { 8 } else { writes }]));
         }
-        for (setting, values) in sizes {
+        sizes.into_iter().try_for_each(|(setting, values)| {
             let path = format!("workloads.{name}.{setting}");
-            let value = deck.one(&path, &values);
-            self.put(layers, &path, value)?;
-        }
-        Ok(config.run.rate == Rate::Unlimited)
+            self.put(layers, &path, deck.one(&path, &values))
+        })
     }
 }

@@ -10,7 +10,7 @@ use reports::{
 };
 use subject::exit::Exit;
 
-use super::{Tally, put_off};
+use super::Tally;
 use crate::{
     cause::{Cause, Likeness, Need, Sighting},
     hunt::{record::path_of, swarm::Plan},
@@ -50,7 +50,7 @@ pub(super) struct Notes {
     /// The moments that came right before it.
     suspects: BTreeSet<String>,
     /// The kinds of fault that came before it every time.
-    pub(super) kinds: BTreeSet<String>,
+    kinds: BTreeSet<String>,
 }
 
 fn rank(seen: &Sighting) -> u8 {
@@ -308,12 +308,8 @@ impl Tally {
                 symptoms.push((found.code.clone(), found.title.clone()));
             }
         }
-        self.violated
-            .extend(symptom.is_in_history().then_some(plan.workload));
+        self.violated.extend(symptom.workloads.iter().cloned());
         let is_open = matches!(bug.standing, Standing::New | Standing::Doubtful);
-        if symptom.is_in_history() && (bug.seen > 1 || !is_open) {
-            put_off(&mut self.deck, plan.workload);
-        }
         // The last episode may be innocent, so its moments are blamed only the second time. Lost or different data shows too late to
         // blame any episode.
         let (notes, is_prompt) = (

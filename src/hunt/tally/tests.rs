@@ -65,6 +65,7 @@ fn failure(code: &str, caveat: Option<&str>) -> Outcome {
         also: Vec::new(),
         codes: vec![code.to_owned()],
         marks: Vec::new(),
+        workloads: Default::default(),
         finding: serde_json::from_value(finding).unwrap(),
         signature: String::new(),
         caveat: caveat.map(str::to_owned),

@@ -1,0 +1,163 @@
+//! Connects the tactics with a cluster: tells them what it offers, and what each episode has shown.
+
+use std::collections::BTreeMap;
+
+use history::{Nanos, fault::FaultId};
+
+use super::{
+    Tactic, Walk,
+    director::Director,
+    groups::Groups,
+    tactics::{Chore, Means, Tactician},
+};
+use crate::{
+    Coverage, Episode, Faults, Injector,
+    inject::Positions,
+    search::{Chooser, Ground, Shown},
+};
+
+/// The state of a story whose episodes are drawn.
+pub(super) struct Drawn {
+    pub(super) tactician: Tactician,
+    /// The beginning of the present episode, and the number of its first fault.
+    began: Option<(Nanos, u32)>,
+    /// Whether each of its strikes has met its moment.
+    struck: Vec<bool>,
+    logs: BTreeMap<String, Positions>,
+}
+
+impl Drawn {
+    pub(super) fn new(
+        injector: &Injector,
+        (walk, faults, seed): (&Walk, &Faults, u64),
+        groups: &Groups,
+        has_switch: bool,
+    ) -> Result<Self, String> {
+        let cluster = injector.subject().0;
+        let may_retry = |it: &Tactic| matches!(it, Tactic::All | Tactic::Retry);
+        let mut logs = BTreeMap::new();
+        let chooser = match &walk.moments {
+            Some(options) if injector.sees() != (false, false) => {
+                options.check()?;
+                // What the nodes did before the run will not come again.
+                injector.survey(&mut logs);
+                let faults = super::tactics::for_moments(walk, faults);
+                Some(Chooser::new(
+                    options,
+                    options.remembered()?,
+                    &faults,
+                    Ground::of(injector),
+                    seed,
+                ))
+            }
+            _ => None,
+        };
+        let means = Means {
+            kinds: faults.kinds(),
+            chores: chores(injector, faults),
+            nodes: cluster.nodes().iter().map(|it| it.name.clone()).collect(),
+            groups: groups.scopes.layout.groups().to_vec(),
+            arenas: groups.arenas(),
+            has_switch,
+            can_detain: has_switch
+                && walk.tactics.iter().any(may_retry)
+                && super::detention::can_detain(cluster),
+        };
+        Ok(Self {
+            tactician: Tactician::new(walk, means, chooser, seed)?,
+            began: None,
+            struck: Vec::new(),
+            logs,
+        })
+    }
+
+    /// Returns what was tried at moments, and what is left of the tour.
+    pub(super) fn coverage(&self) -> Option<Coverage> {
+        let (moments, tour) = (self.tactician.chooser.as_ref(), self.tactician.tour_left());
+        let tried = moments
+            .map(|it| it.run.clone())
+            .or(tour.as_ref().map(|_| Coverage::default()))?;
+        Some(Coverage { tour, ..tried })
+    }
+}
+
+/// Returns the chores that may be drawn, each with the nodes that have it.
+fn chores(injector: &Injector, faults: &Faults) -> Vec<Chore> {
+    let (cluster, system) = injector.subject();
+    let Some(administration) = system.administration() else {
+        return Vec::new();
+    };
+    let nodes = cluster.nodes();
+    let chore = |name: String| {
+        let has_it =
+            |node: &&control::Node| administration.chores(node).iter().any(|it| it.name == name);
+        let place = |from: &control::Node| {
+            let ends = nodes
+                .iter()
+                .filter(|to| administration.chore_to(&name, from, to).is_some());
+            (from.name.clone(), ends.map(|it| it.name.clone()).collect())
+        };
+        let places = nodes.iter().filter(has_it).map(place).collect();
+        Chore { name, places }
+    };
+    super::chores(injector, faults)
+        .into_iter()
+        .map(chore)
+        .collect()
+}
+
+impl<W: ?Sized> Director<'_, W> {
+    /// Learns from the episode that has ended, and draws another if there is `time` for it.
+    pub(super) fn next_episode(&mut self, time: bool) {
+        self.review(true);
+        let Some(drawn) = self.drawn.as_mut().filter(|_| time) else {
+            return;
+        };
+        drawn.tactician.has_several_leaders |=
+            self.claims.len() > 1 && !drawn.tactician.has_failed_over();
+        drawn.began = Some((self.injector.now(), self.network.numbered()));
+        self.due = drawn.tactician.episode().into();
+    }
+
+    /// Learns from the present episode. One that `is_done` does not come again in a tour, even if it has ended with a finding.
+    #[doc(hidden)]
+    pub fn review(&mut self, is_done: bool) {
+        let Some((drawn, (from, first))) = self.drawn.as_mut().and_then(|it| {
+            let began = it.began.take()?;
+            Some((it, began))
+        }) else {
+            return;
+        };
+        let seen = drawn
+            .tactician
+            .chooser
+            .is_some()
+            .then(|| self.injector.survey(&mut drawn.logs));
+        let shown = Shown {
+            episode: Episode {
+                from,
+                until: self.injector.now(),
+                faults: (first..self.network.numbered()).map(FaultId).collect(),
+                moments: Vec::new(),
+            },
+            struck: std::mem::take(&mut drawn.struck),
+            seen: seen.unwrap_or_default(),
+        };
+        drawn.tactician.learn(shown, is_done);
+    }
+
+    /// Takes note whether a drawn step has struck at its moment. If not, the steps that build on it are left out.
+    pub(super) fn note_strike(&mut self, has_struck: bool) {
+        let Some(drawn) = self
+            .drawn
+            .as_mut()
+            .filter(|_| has_struck || !(self.is_over)())
+        else {
+            return;
+        };
+        drawn.struck.push(has_struck);
+        if !has_struck {
+            self.due.drain(..self.due.len().saturating_sub(1));
+        }
+    }
+}
