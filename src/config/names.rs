@@ -7,7 +7,7 @@ use crate::registry;
 
 impl Config {
     /// Returns the default name of this configuration's runs, such as `bank-embedded-quorum` or
-    /// `register-etcd-serializable`.
+    /// `register-etcd-serializable`. Many further workloads are only counted: `register+8-etcd`.
     pub(crate) fn case_name(&self) -> String {
         let target = &self.target;
         let variant = registry::find(&target.adapter).and_then(|t| t.variant(&target.options));
@@ -17,7 +17,11 @@ impl Config {
             _ => registry::name_of(&target.adapter),
         };
         let variant = variant.filter(|variant| *variant != name);
-        let parts = [Some(self.workloads_text()), Some(name), variant];
+        let workloads = match self.beside.len() {
+            more @ 4.. => format!("{}+{more}", self.workload.0),
+            _ => self.workloads_text(),
+        };
+        let parts = [Some(workloads), Some(name), variant];
         let parts: Vec<String> = parts.into_iter().flatten().collect();
         safe_name(&files::secrets::text(&parts.join("-")))
     }

@@ -25,7 +25,7 @@ use crate::config::Rate;
 /// How long the nodes are waited for while others are absent, if the system makes no promise for that case.
 const GLANCE: Duration = Duration::from_secs(2);
 
-/// In a system that names no leader, a write that succeeds sooner after a cut has not waited for a failover.
+/// In a system that names no leader, a write after a cut has not waited for a failover if it takes less than this beyond the usual time.
 const AT_ONCE: Duration = Duration::from_millis(200);
 /// The least and the most that then stands for the time of one.
 const HANG: (Duration, Duration) = (Duration::from_millis(500), Duration::from_millis(1500));
@@ -210,7 +210,12 @@ impl<'a> Scene<'a> {
                     self.director.progress().miss("no write succeeded");
                 }
                 let names_none = self.stage.watch.system.primaries().is_none();
-                match taken.filter(|it| names_none && *it < AT_ONCE && !is_quiet) {
+                let usual = || {
+                    let began = Instant::now();
+                    self.writes(nodes, time);
+                    began.elapsed()
+                };
+                match taken.filter(|it| names_none && !is_quiet && *it < AT_ONCE + usual() * 3) {
                     Some(_) => self.director.measured_without_leader(self.hang(nodes)),
                     None => self.director.measured(taken),
                 }

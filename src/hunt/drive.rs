@@ -53,9 +53,9 @@ const FOLDER: &str = "hunt";
 const PATIENCE: usize = 6;
 /// The shortest workload for which a cluster is started.
 const SHORTEST: Duration = Duration::from_secs(3);
-/// The least and the most time that a run may take to heal and check when its time has ended. In between, it is a tenth of the budget.
-/// After that, it only heals, unless its nodes end with it.
-const GRACE: (Duration, Duration) = (Duration::from_secs(20), Duration::from_secs(60));
+/// The least and the most time that a run may take beyond the budget. In between, it is a tenth of the budget. After half of it, the run is
+/// interrupted, and checks what it has. After all of it, it only heals, unless its nodes end with it.
+const GRACE: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(120));
 /// The time in which such a run removes its nodes, if no healing keeps it.
 const LEAVING: Duration = Duration::from_secs(3);
 /// The number of clusters that are chosen for the evidence of a pass, if a quarter of the budget has brought none.
@@ -323,6 +323,8 @@ impl<'a> Drive<'a> {
         );
         let until = match shares {
             true => budget.min(self.began.elapsed() + self.state().tally.crashing.left(budget)),
+            // An interrupt would cost a live cluster its final reads, and with them its verdict.
+            false if plan.crashes.is_none() => budget + self.grace() / 2,
             false => budget,
         };
         let mut outcome = self.run(job, (&plan.layers, plan.seed), until, &is_needless)?;
@@ -431,20 +433,18 @@ impl<'a> Drive<'a> {
         until: Duration,
         needless: &dyn Fn() -> bool,
     ) -> Result<Outcome, Failure> {
-        let (grace, until) = (
-            (self.terms.budget / 10).clamp(GRACE.0, GRACE.1),
-            std::cell::Cell::new(until),
-        );
+        let (grace, until) = (self.grace() / 2, std::cell::Cell::new(until));
         let interrupts = || {
             let now = self.began.elapsed();
             if needless() {
                 until.set(until.get().min(now));
             }
             let once = self.signals.exit().is_some() || now >= until.get();
-            let late = now > until.get() + grace || self.signals.heal_only().is_stopped();
-            u32::from(once)
-                + u32::from(late)
-                + u32::from(self.disposable && now > until.get() + grace + LEAVING)
+            let is_late = |more| {
+                now > until.get().max(self.terms.budget.min(until.get() + grace)) + grace + more
+            };
+            let late = is_late(Duration::ZERO) || self.signals.heal_only().is_stopped();
+            u32::from(once) + u32::from(late) + u32::from(self.disposable && is_late(LEAVING))
         };
         let name = format!("job {}", job + 1);
         let outcome = launch::run(
@@ -695,6 +695,10 @@ impl<'a> Drive<'a> {
 
     fn doing(&self, job: usize, what: String) {
         self.state().doing[job] = what;
+    }
+
+    fn grace(&self) -> Duration {
+        (self.terms.budget / 10).clamp(GRACE.0, GRACE.1)
     }
 
     fn left(&self) -> Duration {

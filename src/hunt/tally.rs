@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use checkers::health::CRASHED;
+use checkers::health::{CRASHED, DIVERGED};
 use chrono::NaiveDate;
 use nemesis::{Coverage, Kind};
 use reports::{
@@ -59,8 +59,10 @@ pub(super) struct Tally {
     accepted: Vec<String>,
     /// The bugs of earlier hunts with the same settings.
     pub(super) earlier: Vec<Earlier>,
-    /// The workloads whose histories have shown a bug.
+    /// The workloads whose histories alone have shown a bug.
     violated: BTreeSet<String>,
+    /// See [`Known::suspects`].
+    suspects: BTreeMap<&'static str, i32>,
     /// The workloads that have run.
     proven: BTreeSet<&'static str>,
     /// See [`Known::doubts`].
@@ -94,6 +96,7 @@ impl Tally {
             overhead: Duration::ZERO,
             earlier: Vec::new(),
             violated: BTreeSet::new(),
+            suspects: BTreeMap::new(),
             proven: BTreeSet::new(),
             doubts: BTreeMap::new(),
             tour: Tour::default(),
@@ -132,6 +135,7 @@ impl Tally {
             workloads: self.violated.clone(),
             faults: needs.map(|it| it.fault).collect(),
             chores: chores.map(|it| it.how.clone()).collect(),
+            suspects: self.suspects.clone(),
             doubts: self.doubts.clone(),
         }
     }
@@ -206,6 +210,7 @@ impl Tally {
             self.proven.extend(&plan.workloads);
             self.doubts.retain(|name, _| !plan.workloads.contains(name));
         }
+        self.blame(plan, outcome);
         let (symptoms, ended) = (outcome.symptoms.iter(), began + outcome.took.as_secs_f64());
         let filed = Vec::from_iter(symptoms.map(|it| self.file(it, plan, ended, outcome)));
         let hunt = &mut self.record.hunt;
@@ -293,6 +298,24 @@ impl Tally {
             run: outcome.dir.as_ref().filter(|_| keep).map(path_of),
         });
         (filed, keep)
+    }
+
+    /// Notes which workloads a finding speaks against. The calls of one workload can damage the data of all, so damage that several
+    /// see does not tell whose they were. The mixes that have it and those that pass do.
+    fn blame(&mut self, plan: &Plan, outcome: &Outcome) {
+        let witnesses = BTreeSet::from_iter(outcome.symptoms.iter().flat_map(|it| &it.workloads));
+        let has_diverged = outcome
+            .symptoms
+            .iter()
+            .any(|it| it.finding.code == DIVERGED);
+        let change = match plan.workloads.len() > 1 && (witnesses.len() > 1 || has_diverged) {
+            true => 1,
+            false => -i32::from(outcome.verdict == Ending::Pass && plan.crashes.is_none()),
+        };
+        self.violated
+            .extend(witnesses.into_iter().filter(|_| change < 1).cloned());
+        (plan.workloads.iter()).for_each(|it| *self.suspects.entry(it).or_default() += change);
+        self.suspects.retain(|_, it| *it > 0);
     }
 
     /// Adds the leads of a run to their groups. Returns true if the run is the example of a group.

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use checkers::health::{CODES, NO_RECOVERY, NO_RESTART};
+use checkers::health::{CODES, DIVERGED, NO_RECOVERY, NO_RESTART};
 use history::{Nanos, fault::FaultSpan};
 use nemesis::{Coverage, story};
 use reports::{
@@ -251,7 +251,8 @@ impl Symptom {
 }
 
 /// Groups the findings of a run. One lost write shows as several anomalies, so those of the history count as one symptom. Findings
-/// about nodes are one symptom if they have the same signature. So are those about watches, where each anomaly has causes of its own.
+/// about nodes are one symptom if they have the same signature. So are those about watches, where each anomaly has causes of its own,
+/// unless the nodes differ, which any watch shows in many ways.
 pub(super) fn symptoms(
     dir: &RunDir,
     Record { faults, meta }: &Record,
@@ -264,6 +265,7 @@ pub(super) fn symptoms(
     let scene = Scene::read(dir.path(), meta.nodes.len());
     let explained = crate::recorded::explained::findings(dir.path());
     let is_down = findings.iter().any(|found| found.code == NO_RESTART);
+    let has_diverged = findings.iter().any(|found| found.code == DIVERGED);
     let mut all: Vec<Symptom> = Vec::new();
     let mut findings = Vec::from_iter(findings.into_iter().map(|it| (scene.sighting(&it), it)));
     findings.sort_by_key(|it| it.0.harm);
@@ -309,7 +311,8 @@ pub(super) fn symptoms(
         let same = |other: &&mut Symptom| {
             let is_of_a_watch =
                 |it: &Symptom| verdict.workload_of(it.finding.number) == Watches::NAME;
-            let is_alike = !(is_of_a_watch(other) || is_of_a_watch(&symptom))
+            let is_alike = has_diverged
+                || !(is_of_a_watch(other) || is_of_a_watch(&symptom))
                 || !other.signature.is_empty() && other.signature == symptom.signature;
             let both = other.is_in_history() && symptom.is_in_history() && is_alike;
             other.id == symptom.id && other.signature == symptom.signature

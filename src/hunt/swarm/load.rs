@@ -8,7 +8,7 @@ use workloads::{
     Workload as _,
 };
 
-use super::{Draft, HUNT, Swarm, WORKLOAD, allows};
+use super::{Draft, HUNT, Known, Swarm, WORKLOAD, allows};
 use crate::{
     config::{CRASHES, SWEEP, WorkloadName, can_be_read},
     registry,
@@ -39,6 +39,11 @@ fn weight(workload: &str, purpose: &str) -> f64 {
         (RwRegister::NAME, SWEEP) => 3.0,
         _ => 1.0,
     }
+}
+
+/// Returns the factor by which a workload comes less often, because it may be what damages the data of others.
+fn innocence(known: &Known, workload: &str) -> f64 {
+    0.5_f64.powi(known.suspects.get(workload).map_or(0, |it| *it.min(&4)))
 }
 
 impl Swarm {
@@ -97,7 +102,12 @@ impl Swarm {
         }
         // A user's program cannot be steered.
         all.retain(|it| *it != subject::command::NAME || self.runs_commands());
-        let weighted = all.iter().map(|it| (it, weight(it, purpose)));
+        let weighted = all.iter().map(|it| {
+            (
+                it,
+                weight(it, purpose) * innocence(draft.now.known, it).powi(3),
+            )
+        });
         let at = draft
             .deck
             .share(&format!("workload of {purpose}"), weighted);
@@ -164,7 +174,7 @@ impl Swarm {
                 true => MIXED.1,
                 false if is_tour => 1.0,
                 false => MIXED.0,
-            };
+            } * innocence(known, name);
             // Of the workloads that may have kept a cluster from starting, one at a time shows which it is.
             let is_doubted = |it: &str| known.doubts.contains_key(it);
             let clashes = |it: &&str| {

@@ -95,6 +95,8 @@ pub(super) struct Known {
     pub(super) crashes: bool,
     /// The workloads in whose histories a violation may be.
     pub(super) workloads: BTreeSet<String>,
+    /// The workloads that may have caused damage which others have seen too, each with how much speaks for that.
+    pub(super) suspects: BTreeMap<&'static str, i32>,
     /// The kinds of fault and the chores that bugs seem to need.
     pub(super) faults: BTreeSet<Kind>,
     pub(super) chores: BTreeSet<String>,

@@ -308,7 +308,6 @@ impl Tally {
                 symptoms.push((found.code.clone(), found.title.clone()));
             }
         }
-        self.violated.extend(symptom.workloads.iter().cloned());
         let is_open = matches!(bug.standing, Standing::New | Standing::Doubtful);
         // The last episode may be innocent, so its moments are blamed only the second time. Lost or different data shows too late to
         // blame any episode.
