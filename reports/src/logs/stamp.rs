@@ -39,17 +39,25 @@ pub(super) fn find_stamp(text: &str) -> Option<(i64, &str)> {
     find_standard(text).or_else(|| FORMS.into_iter().find_map(of_form))
 }
 
-/// Reads a time of day that begins a line, as Logback writes it, or that is in `INFO [11-21|15:02:18.954]`, as in Geth's log. It is
-/// taken to be within half a day of `near`.
+/// Reads a time of day that has no date, or one in an unknown form. If it begins a line, as Logback writes it, or is in
+/// `INFO [11-21|15:02:18.954]`, as in Geth's log, it is taken to be within half a day of `near`. Elsewhere near the beginning, as in the
+/// lines of syslog or glog, it may be a part of the message, and counts only within an hour of `near`.
 pub(super) fn find_without_date(text: &str, near: i64) -> Option<i64> {
+    let ahead = |from: &str| {
+        let (time, _) = NaiveTime::parse_and_remainder(from, "%H:%M:%S%.f").ok()?;
+        let of_day = (time - NaiveTime::MIN).num_nanoseconds()?;
+        Some((of_day - near.rem_euclid(DAY) + DAY / 2).rem_euclid(DAY) - DAY / 2)
+    };
     let geth = text
         .split_once('|')
         .filter(|(before, _)| before.len() <= 11 && before.contains('['));
     let from = geth.map_or(text.trim_start_matches('['), |(_, after)| after);
-    let (time, _) = NaiveTime::parse_and_remainder(from, "%H:%M:%S%.f").ok()?;
-    let of_day = (time - NaiveTime::MIN).num_nanoseconds()?;
-    let ahead = (of_day - near.rem_euclid(DAY) + DAY / 2).rem_euclid(DAY) - DAY / 2;
-    near.checked_add(ahead)
+    let elsewhere = || {
+        let gaps = text.bytes().take(NEAR / 2).enumerate();
+        let mut gaps = gaps.filter(|(_, it)| matches!(it, b' ' | b'['));
+        gaps.find_map(|(at, _)| ahead(&text[at + 1..]).filter(|it| it.abs() < DAY / 24))
+    };
+    near.checked_add(ahead(from).or_else(elsewhere)?)
 }
 
 /// Works like [`find_stamp`] for forms such as `2026-11-21T15:02:18.954Z`,
