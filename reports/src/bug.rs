@@ -74,6 +74,8 @@ pub struct Facts {
     pub has_episodes: bool,
     /// If the run was a story, its steps: the time of each, the order in words, and the fault that it has injected.
     pub story: Vec<(Nanos, String, Option<FaultId>)>,
+    /// The positions in `story` at which episodes begin.
+    pub episodes: Vec<usize>,
 }
 
 /// What a server has said of its failure.
@@ -340,7 +342,14 @@ fn steps(report: &Report, facts: &Facts, view: &FindingView) -> String {
                 "Have many clients ready. {} Take the next steps without a pause. T is the time of a failover, and a piece is a packet with data.",
                 text(&facts.load)
             );
-            let earlier = story.len().saturating_sub(4 * MAX_STEPS);
+            // Of a long story, the episode with the last fault is the first suspect.
+            let struck = story.iter().rposition(|it| it.2.is_some());
+            let episode = facts.episodes.iter().rfind(|at| Some(**at) <= struck);
+            let earlier = match episode.filter(|_| story.len() > MAX_STEPS) {
+                Some(episode) => *episode,
+                None => 0,
+            };
+            let earlier = earlier.max(story.len().saturating_sub(4 * MAX_STEPS));
             steps.extend(
                 (earlier > 0)
                     .then(|| format!("Take the first {earlier} steps of the schedule below.")),

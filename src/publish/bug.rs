@@ -3,7 +3,10 @@
 use std::path::PathBuf;
 
 use history::{Nanos, fault::FaultStep};
-use nemesis::{Filesystem, Kind, story::Told};
+use nemesis::{
+    Filesystem, Kind,
+    story::{Told, Verb},
+};
 use reports::{
     Report,
     bug::{Facts, Said},
@@ -134,6 +137,8 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
         (facts.finding, facts.experiments) = (Some(gist.finding), gist.experiments);
     }
     let story: Vec<Told> = lines(&dir.path().join(Told::FILE)).unwrap_or_default();
+    let begins = |at: &usize| matches!(story[*at].step.verb, Verb::Episode(_));
+    facts.episodes = (0..story.len()).filter(begins).collect();
     facts.story = story
         .iter()
         .map(|it| (it.at, fault_words::of_step(it), it.fault))

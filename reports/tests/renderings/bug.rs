@@ -114,3 +114,18 @@ fn text_of_the_tested_system_stays_text() {
         assert!(!outside_code(&page).contains('<'), "{attack:?}: {page}");
     }
 }
+
+#[test]
+fn of_many_episodes_the_steps_are_those_of_the_last_one_with_a_fault() {
+    let mut facts = Facts::default();
+    let step = |at: u64| {
+        let fault = (at == 12 || at == 33).then_some(history::fault::FaultId(1));
+        (history::Nanos(at), format!("order{at}x"), fault)
+    };
+    facts.story = (0..45).map(step).collect();
+    (facts.has_episodes, facts.episodes) = (true, vec![0, 10, 20, 30, 40]);
+    let page = bug::page(&fixture::whole(), &facts).expect("a finding");
+    let shown = (0..45).filter(|at| page.contains(&format!("order{at}x")));
+    assert_eq!(Vec::from_iter(shown), Vec::from_iter(30..45));
+    assert!(page.contains("first 30 steps"));
+}
