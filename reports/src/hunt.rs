@@ -289,11 +289,11 @@ impl Hunt {
 
     /// Returns the work so far in one line: `12 clusters · 340 faults · struck at 54 of 61 file operations, none new for 20:00`.
     pub fn work(&self, map: &Map) -> String {
+        let faults = count(self.faults(), "fault", "faults");
         let mut parts = vec![
             count(self.clusters.len() as u64, "cluster", "clusters"),
-            count(self.faults(), "fault", "faults"),
+            faults + &self.among_faults(),
         ];
-        parts.extend(self.states());
         if !map.is_empty() {
             let mut part = Moments::of_map(map).words();
             let quiet = self.seconds - self.discoveries.values().copied().fold(0.0, f64::max);
@@ -329,8 +329,15 @@ impl Hunt {
         page.render().expect("the template writes to memory")
     }
 
+    /// Returns the number of faults that were tried. Each crash state is one.
     fn faults(&self) -> u64 {
-        self.clusters.iter().map(|cluster| cluster.faults).sum()
+        let live: u64 = self.clusters.iter().map(|cluster| cluster.faults).sum();
+        live + self.covered.as_ref().map_or(0, |it| it.states)
+    }
+
+    /// Returns the words that follow that number.
+    fn among_faults(&self) -> String {
+        self.states().map_or(String::new(), |it| format!(" ({it})"))
     }
 }
 
@@ -391,14 +398,28 @@ impl Page<'_> {
         )
     }
 
-    fn tiles(&self) -> Vec<(String, &'static str)> {
+    fn tiles(&self) -> Vec<(String, String)> {
+        let faults = format!("faults{}", self.h.among_faults());
         let mut tiles = vec![
-            (clock(self.h.seconds), "spent"),
-            (self.h.clusters.len().to_string(), "clusters"),
-            (self.h.faults().to_string(), "faults"),
+            (clock(self.h.seconds), "spent".to_owned()),
+            (self.h.clusters.len().to_string(), "clusters".to_owned()),
+            (self.h.faults().to_string(), faults),
         ];
-        tiles.extend(Moments::of_map(self.map).tiles());
+        let moments = Moments::of_map(self.map).tiles().into_iter();
+        tiles.extend(moments.map(|(number, what)| (number, what.to_owned())));
         tiles
+    }
+
+    /// Returns whether there is more to list than one bug, whose card says it all.
+    fn has_overview(&self) -> bool {
+        self.bugs.len() > 1 || !self.h.unseen.is_empty()
+    }
+
+    /// Returns the lines about the faults that were not possible, or else the other lines of the coverage.
+    fn coverage(&self, impossible: bool) -> Vec<(&'static str, String)> {
+        let mut lines = self.h.coverage(self.map);
+        lines.retain(|it| (it.0 == covered::IMPOSSIBLE) == impossible);
+        lines
     }
 
     fn text(&self, text: &str) -> String {

@@ -12,6 +12,9 @@ use crate::{
     together::AND,
 };
 
+/// The label of the lines about faults that cannot be injected.
+pub(super) const IMPOSSIBLE: &str = "not possible";
+
 /// What was possible in a hunt, and the work of its clusters that gave a verdict.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -30,6 +33,9 @@ pub struct Covered {
     pub strikes: BTreeMap<String, u64>,
     /// The number of crash states that got a verdict.
     pub states: u64,
+    /// The kinds of fault that these states stand for.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub kinds_of_states: BTreeSet<String>,
     /// The clusters of which a recording's crash states were all tried, without a new bug.
     pub exhausted: BTreeSet<String>,
     /// What a pass needs besides calls and verdicts. Records of earlier releases lack it.
@@ -105,6 +111,7 @@ impl Covered {
         self.warnings.extend(other.warnings.clone());
         self.calls += other.calls;
         self.states += other.states;
+        self.kinds_of_states.extend(other.kinds_of_states.clone());
         self.exhausted.extend(other.exhausted.iter().cloned());
         for (kind, strikes) in &other.strikes {
             *self.strikes.entry(kind.clone()).or_default() += strikes;
@@ -132,7 +139,7 @@ impl Hunt {
         let injected = BTreeSet::from_iter(self.clusters.iter().flat_map(|it| &it.kinds));
         let mut kinds = injected.clone();
         kinds.extend(covered.kinds.iter().filter(|it| *it.1).map(|it| it.0));
-        let verified = BTreeSet::from_iter(covered.strikes.keys());
+        let verified = BTreeSet::from_iter(covered.strikes.keys().chain(&covered.kinds_of_states));
         kinds.extend(&verified);
 
         let strikes = covered.strikes.iter();
@@ -197,7 +204,7 @@ impl Hunt {
             let parts = Vec::from_iter(parts.iter().filter(|it| !it.is_empty()).cloned());
             (!parts.is_empty()).then(|| (label, inert(&parts.join(" · "), PROSE)))
         };
-        let impossible = impossible.iter().map(|it| ("not possible", &it[..]));
+        let impossible = impossible.iter().map(|it| (IMPOSSIBLE, &it[..]));
         (lines.into_iter().chain(impossible))
             .filter_map(line)
             .chain(remarks.map(|(label, text)| (label, inert(&text, PROSE))))
