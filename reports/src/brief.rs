@@ -2,7 +2,7 @@
 //! type next.
 
 use crate::{
-    Conclusion, Report,
+    Conclusion, FindingView, Report,
     finding::rerun,
     glossary,
     number::{count, list},
@@ -29,11 +29,11 @@ pub(crate) fn meanings(r: &Report) -> Vec<glossary::Entry> {
     known
 }
 
-/// Returns how sure the verdict is, in a few sentences.
-pub(crate) fn sure(r: &Report) -> String {
+/// Returns how sure the verdict is, in a few sentences. `first` is the finding with which the page begins.
+pub(crate) fn sure(r: &Report, first: Option<&FindingView>) -> String {
     match r.conclusion {
         Conclusion::Fail => {
-            let Some(first) = r.findings.first() else {
+            let Some(first) = first else {
                 return String::new();
             };
             let open: Vec<&str> = first
@@ -97,16 +97,16 @@ pub(crate) fn sure(r: &Report) -> String {
 }
 
 /// Returns the commands to type next, each with what it does.
-pub(crate) fn next(r: &Report) -> Vec<(String, String)> {
+pub(crate) fn next(r: &Report, first: Option<&FindingView>) -> Vec<(String, String)> {
     let meta = &r.meta;
     let known = !meta.imported && !meta.run.is_empty();
     let does = |command: String, does: &str| (command, does.to_owned());
     match r.conclusion {
         Conclusion::Fail => {
-            let mut next = Vec::new();
+            let (mut next, number) = (Vec::new(), first.map_or(1, |it| it.number));
             next.extend(
-                meta.showing(1)
-                    .map(|c| does(c, "shows the first finding in the terminal")),
+                meta.showing(number)
+                    .map(|c| does(c, "shows the finding in the terminal")),
             );
             if known {
                 next.push(does(
@@ -114,7 +114,7 @@ pub(crate) fn next(r: &Report) -> Vec<(String, String)> {
                     "repeats the run, and reports how often the finding recurs",
                 ));
                 next.push(does(
-                    format!("schism shrink {}/1", meta.run),
+                    format!("schism shrink {}/{number}", meta.run),
                     "finds the fewest faults and calls that still produce the finding",
                 ));
             }

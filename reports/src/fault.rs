@@ -2,7 +2,10 @@
 //! effect, and how the clients' calls fared during the fault.
 
 use checkers::cap::{Role, standings};
-use history::{Codec, History, Nanos, Outcome, Span, fault::FaultSpan};
+use history::{
+    Codec, History, Nanos, Outcome, Span,
+    fault::{FaultId, FaultSpan},
+};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -11,6 +14,10 @@ use crate::{
     number::{grouped, list},
     overview::Periods,
 };
+
+/// The number of the first fault of a run's audits.
+#[doc(hidden)]
+pub const FIRST_OF_AUDIT: FaultId = FaultId(1_000_000);
 
 /// How many faults reached each step: planned, injected, verified and healed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -86,6 +93,22 @@ impl FaultView {
     /// Returns the time at which the fault was undone, or `otherwise` if it was not undone.
     pub(crate) fn end(&self, otherwise: Nanos) -> Nanos {
         self.span.healed.unwrap_or(otherwise).max(self.span.began)
+    }
+
+    /// Returns the times at which the fault was injected and healed, for a drawing: `0:24.000 to 0:39.000`.
+    pub(crate) fn when(&self) -> String {
+        let Some(from) = self.span.injected else {
+            return format!("tried at {}", self.span.began);
+        };
+        let times = match self.span.healed {
+            Some(healed) if healed.since(from).as_millis() > 1 => format!("{from} to {healed}"),
+            Some(_) => format!("at {from}"),
+            None => format!("from {from}"),
+        };
+        match self.span.took_effect() {
+            true => times,
+            false => format!("{times}, not verified"),
+        }
     }
 
     /// Returns the result of the probe: `verified: 0/20 probes crossed` or `NOT verified: …`.

@@ -19,10 +19,11 @@ use crate::{
     Cell, Conclusion, Doubt, FindingView, LogLine, LogRow, LogsView, NodeLines, Report, Row,
     Window, availability, brief, cap, charts, circle, clocks, exercised,
     finding::rerun,
-    gist::{self, Gist, Picture},
+    gist::{self, Gist},
     glossary, lanes, logs, messages,
     number::{count, grouped, list, nanos, percent, span},
-    property, ribbon, text, timeline,
+    picture::{self, Picture},
+    property, ribbon, story, text, timeline,
 };
 
 /// The only script of the page. It draws the timeline explorer and switches the colour scheme.
@@ -55,10 +56,16 @@ pub fn page(report: &Report) -> String {
 
 /// Returns the page of a run, which begins with the gist of a finding.
 pub fn page_with(report: &Report, gist: Option<&Gist>) -> String {
-    let bugs = report.bugs();
+    let mut bugs = report.bugs();
+    let lead = bugs
+        .iter()
+        .position(|it| gist.is_some_and(|gist| gist.finding == it.0.number));
+    if let Some(at @ ..MAX_CARDS) = lead {
+        bugs[..=at].rotate_right(1);
+    }
     Page {
         lead: gist,
-        picture: gist.and_then(|it| it.picture(report)),
+        picture: gist.and_then(|it| picture::of(it, report)),
         r: report,
         cards: (bugs.iter().take(MAX_CARDS))
             .map(|(view, echoes)| card(report, view, echoes.clone()))
@@ -99,7 +106,7 @@ pub(crate) fn hash(script: &str) -> String {
 struct Page<'a> {
     r: &'a Report,
     lead: Option<&'a Gist>,
-    picture: Option<Picture<'a>>,
+    picture: Option<Picture>,
     cards: Vec<Card<'a>>,
     rest: Vec<&'a FindingView>,
     lanes: String,
@@ -191,20 +198,23 @@ impl Page<'_> {
         points
     }
 
-    /// Returns as much of an explanation as fits below the picture.
-    fn opening(&self, view: &FindingView) -> String {
-        let mut length = 0;
-        let fits = |point: &&str| {
-            let is_first = length == 0;
-            length += point.len();
-            is_first || length < 320 && !is_loss(view)
-        };
-        Vec::from_iter(
-            gist::points(&view.finding.explanation)
-                .into_iter()
-                .take_while(fits),
-        )
-        .join(" ")
+    /// Returns whether the top of the page tells what has happened in this finding.
+    fn is_told(&self, view: &FindingView) -> bool {
+        self.lead.is_some_and(|it| it.finding == view.number)
+    }
+
+    /// Returns the finding with which the page begins.
+    fn first(&self) -> Option<&FindingView> {
+        let lead = self.lead.and_then(|it| it.view(self.r));
+        lead.or(self.r.findings.first())
+    }
+
+    /// Returns the points of its explanation.
+    fn opening(&self) -> Vec<&str> {
+        match self.cards.iter().find(|it| self.is_told(it.view)) {
+            Some(card) => self.points(card),
+            None => (self.first()).map_or(Vec::new(), |it| gist::points(&it.finding.explanation)),
+        }
     }
 
     /// Returns the usual causes of an anomaly, unless the run points elsewhere. They are mostly those of a cluster.
@@ -456,11 +466,11 @@ impl Page<'_> {
     }
 
     fn sure(&self) -> String {
-        brief::sure(self.r)
+        brief::sure(self.r, self.first())
     }
 
     fn next(&self) -> Vec<(String, String)> {
-        brief::next(self.r)
+        brief::next(self.r, self.first())
     }
 
     fn silence(&self, w: &Window) -> String {

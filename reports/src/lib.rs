@@ -42,6 +42,7 @@ pub mod number;
 mod op;
 mod overview;
 mod packed;
+mod picture;
 pub mod promises;
 mod property;
 mod receivers;
@@ -63,7 +64,7 @@ mod told;
 mod verdict_file;
 
 pub use doubt::Doubt;
-pub use fault::{FaultCounts, FaultView, SideUse};
+pub use fault::{FIRST_OF_AUDIT, FaultCounts, FaultView, SideUse};
 pub use finding::{During, FindingView, OpRow, Reach};
 pub use gist::Gist;
 pub use logs::{LogKind, LogLine, LogRow, LogsView, NodeClock, NodeLines, NodeLog};

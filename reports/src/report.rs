@@ -395,12 +395,17 @@ impl Report {
         if self.conclusion != Conclusion::Pass {
             return asked.clone();
         }
-        let spans = self.faults.iter().map(|fault| &fault.span);
-        let verified = spans.filter(|span| span.took_effect());
+        let verified = self.scheduled().filter(|span| span.took_effect());
         let mut kinds = Vec::from_iter(verified.map(|span| span.kind.clone()));
         kinds.sort_by_cached_key(|kind| (asked.iter().position(|it| it == kind), kind.clone()));
         kinds.dedup();
         kinds
+    }
+
+    /// Returns the faults without those of audits, which are no evidence for a fault that was asked for.
+    fn scheduled(&self) -> impl Iterator<Item = &FaultSpan> {
+        let spans = self.faults.iter().map(|fault| &fault.span);
+        spans.filter(|span| span.id < crate::FIRST_OF_AUDIT)
     }
 
     /// Returns the kinds of fault that were asked for or planned, but that a pass says nothing about. It is empty for other verdicts.
@@ -409,7 +414,7 @@ impl Report {
             return Vec::new();
         }
         let asked = self.meta.faults.iter().filter(|kind| *kind != "all");
-        let planned = self.faults.iter().map(|fault| &fault.span.kind);
+        let planned = self.scheduled().map(|span| &span.kind);
         let verified = self.kinds();
         let left = asked.chain(planned).filter(|kind| !verified.contains(kind));
         Vec::from_iter(std::collections::BTreeSet::from_iter(left.cloned()))

@@ -9,13 +9,23 @@ use crate::{
     number::{count, grouped, list, nanos},
 };
 
+const STOPPED: &str = " The run was stopped early, but a violation still counts.";
+
 /// Returns a few plain sentences about the run. Each of them is computed from the report.
 pub(crate) fn paragraph(report: &Report) -> String {
+    format!("{} {}", circumstances(report), result(report))
+}
+
+/// Returns the paragraph for a page that has told its finding already.
+pub(crate) fn after_finding(report: &Report) -> String {
+    circumstances(report) + if report.meta.interrupted { STOPPED } else { "" }
+}
+
+fn circumstances(report: &Report) -> String {
     let mut sentences = vec![what_ran(report)];
     sentences.extend(faults(report));
     sentences.extend(untested(report));
     sentences.extend(ended(report));
-    sentences.push(result(report));
     sentences.join(" ")
 }
 
@@ -173,7 +183,7 @@ fn result(report: &Report) -> String {
                 )
             };
             if report.meta.interrupted {
-                text.push_str(" The run was stopped early, but a violation still counts.");
+                text.push_str(STOPPED);
             }
             text
         }

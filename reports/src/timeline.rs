@@ -310,16 +310,17 @@ fn band(svg: &mut String, fault: &FaultView, axis: &Axis, i: usize, bottom: f64)
     };
     let y = 4.0 + i as f64 * 18.0;
     let width = (until - from).max(3.0);
-    let fits = ((WIDTH - RIGHT - from - 10.0) / 6.4) as usize;
+    let words = format!("{} · {}", short(&fault.label, 64), fault.when());
+    let x = (from + 5.0).min(WIDTH - words.chars().count() as f64 * 7.4);
     svg.push_str(&format!(
         "<g class=\"{5}\"><title>{0}</title><rect class=\"tint\" x=\"{from:.1}\" y=\"{y}\" width=\"{width:.1}\" \
          height=\"{1:.1}\"/><rect class=\"edge\" x=\"{from:.1}\" y=\"{y}\" width=\"{width:.1}\" height=\"2\"/>\
          <text x=\"{2:.1}\" y=\"{3}\">{4}</text></g>\n",
         markup(&fault.label),
         bottom - y,
-        from + 5.0,
+        x.max(0.0),
         y + 14.0,
-        markup(&short(&fault.label, fits)),
+        markup(&words),
         if fault.span.took_effect() {
             "during"
         } else {

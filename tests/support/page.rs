@@ -77,7 +77,11 @@ impl Page {
         self.never_says(&["NaN", "undefined", "[object", "Infinity", " holds"]);
         let static_part = without(&without(&self.html, "script"), "style");
         assert!(!static_part.contains("NaN"), "the markup contains NaN");
-        assert!(static_part.contains("<p class=\"story\">"), "no story");
+        let stories = ["<p class=\"story\">", "<p class=\"setting\">"];
+        assert!(
+            stories.iter().any(|it| static_part.contains(it)),
+            "no story"
+        );
         for part in static_part.split("<section").skip(1) {
             let (section, _) = part.split_once("</section>").expect("an end tag");
             let (attributes, body) = section.split_once('>').expect("a tag ends");

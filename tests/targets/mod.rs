@@ -208,7 +208,7 @@ mod nightly {
         shell.judged(&args).code(1).says("FAIL").says("partition");
         let page = Page::of_latest(shell.path(), "etcd-stale");
         page.is_whole("FAIL").says(&[
-            "What happened",
+            "The whole proof",
             "Could the test be wrong?",
             "reads are serializable, which etcd documents as possibly stale",
             "schism repro",

@@ -86,7 +86,7 @@ pub enum LogRow {
         number: usize,
         /// The time of this step.
         at: Nanos,
-        /// The step: `injected`, `healed`.
+        /// The step: `being injected`, `healed`.
         step: &'static str,
         /// The short description of the fault.
         label: String,
@@ -198,7 +198,7 @@ fn events(report: &Report) -> Vec<LogRow> {
             step,
             label: fault.label.clone(),
         };
-        rows.push(row(fault.span.began, "injected"));
+        rows.push(row(fault.span.began, "being injected"));
         rows.extend(fault.span.healed.map(|at| row(at, "healed")));
     }
     let findings = report.findings.iter().take(MAX_FINDINGS);

@@ -140,3 +140,18 @@ fn the_longest_silence_of_a_node_spans_its_outage() {
     );
     assert_eq!(report.stats.nodes[1].silence, None, "n2 received no calls");
 }
+
+#[test]
+fn the_title_of_a_pass_has_no_fault_of_the_audit() {
+    let (history, _) = fixture::stale(0);
+    let of_audit = |fault| history::fault::FaultSpan {
+        id: schism_reports::FIRST_OF_AUDIT,
+        ..fault
+    };
+    for audit in [fixture::kill(true), fixture::clock()] {
+        let faults = vec![fixture::partition(), of_audit(audit)];
+        let report = Report::new(fixture::meta(), &history, vec![fixture::pass("x")], faults);
+        assert_eq!(report.kinds(), ["partition"]);
+        assert_eq!(report.unverified(), ["kill"]);
+    }
+}

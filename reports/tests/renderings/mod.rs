@@ -7,6 +7,7 @@ mod elsewhere;
 mod faults;
 use crate::support::{fixture, hostile};
 mod nodes;
+mod picture;
 mod scale;
 mod services;
 mod together;

@@ -82,7 +82,7 @@ fn important_log_lines_are_shown_and_repeats_are_counted() {
         "goroutine 1 [running]",
         "2.0 s ahead, accurate to 2.0 ms",
         "≈ 0:51.000",
-        "<b>injected</b> <bdi>partition {n1 n2} | {n3 n4 n5}</bdi>",
+        "<b>being injected</b> <bdi>partition {n1 n2} | {n3 n4 n5}</bdi>",
     ] {
         assert!(page.contains(part), "{part:?}");
     }

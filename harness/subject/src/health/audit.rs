@@ -40,7 +40,7 @@ impl Audit {
     /// The code of the warning that an audit has missed something.
     pub const INCOMPLETE: &str = "audit-incomplete";
     /// The number of the first fault of a run's audits. No schedule gets that far.
-    pub const FIRST_FAULT: FaultId = FaultId(1_000_000);
+    pub const FIRST_FAULT: FaultId = reports::FIRST_OF_AUDIT;
 
     /// Returns whether an audit has injected this fault. It is then no evidence for a fault that was asked for.
     pub fn has_injected(fault: FaultId) -> bool {
