@@ -164,7 +164,10 @@ impl Outcome {
             .map_or("no write succeeded".to_owned(), |it| {
                 format!("{it} did not catch up with the writes")
             });
-        let what = format!("{lack} on {present} within {waited} s");
+        let what = match writes.nodes.is_empty() {
+            true => "no write was sent, because no node was up".to_owned(),
+            false => format!("{lack} on {present} within {waited} s"),
+        };
         let mut each = writes.nodes.iter().map(|it| &it.seen);
         let may_be_down = each.any(|it| excuses.for_outage(it, writes.until).is_some());
         let first = writes
