@@ -1,10 +1,12 @@
 //! What a finding means to the users of a system.
 
 use checkers::{
+    Dependency,
     caveat::STALENESS,
     health::{CRASHED, DIVERGED, NO_RECOVERY, NO_RESTART, SUSPICIOUS_LOG},
     txn::Anomaly,
 };
+use reports::FindingEntry;
 use serde::{Deserialize, Serialize};
 
 /// A harm. The worst comes first.
@@ -102,6 +104,45 @@ pub(super) const CODES: [(Harm, &[&str]); 11] = [
     (Harm::Lead, &[SUSPICIOUS_LOG]),
 ];
 
+/// What was seen, for the codes of which the words of their harm would claim too much.
+pub(super) const SEEN: [(&str, &str); 23] = [
+    ("lost-message", "An acknowledged message is not delivered"),
+    ("lost-record", "The output of a job lacks a record"),
+    ("counter-too-low", "A counter is too low"),
+    (
+        "decision-forgotten",
+        "A node no longer reports its decision",
+    ),
+    ("offset-forgotten", "A committed offset goes back"),
+    ("missing-account", "A read lacks an account"),
+    ("divergent-reads", "Reads contradict each other"),
+    (
+        "inconsistent-offsets",
+        "Clients see different messages at one offset",
+    ),
+    (
+        "torn-appends",
+        "A read shows an append without the one before it",
+    ),
+    ("G1b", "A read shows a state from within a transaction"),
+    ("wrong-total", "The accounts do not add up to their total"),
+    (
+        "partial-output",
+        "A reader gets only a part of a job's output",
+    ),
+    ("duplicate-delivery", "A message is delivered again"),
+    ("duplicate-message", "A log has a message more than once"),
+    ("doubled-record", "A job counts a record more than once"),
+    ("counter-too-high", "A counter is too high"),
+    ("stale-read", "A read misses an acknowledged write"),
+    ("versions-behind", "A read misses acknowledged writes"),
+    ("own-write-missed", "A client misses its own write"),
+    ("non-monotonic-read", "A read goes back to an older value"),
+    ("reads-went-back", "A read goes back to an older value"),
+    ("revision-backwards", "The revision goes back"),
+    ("low-availability", "Too few calls succeed"),
+];
+
 impl Harm {
     /// Returns the harm of a finding. If the only server `has_restarted` amid its calls, no replica can have lagged.
     pub(crate) fn of(code: &str, title: &str, has_restarted: bool) -> Self {
@@ -138,17 +179,40 @@ impl Harm {
         }
     }
 
-    /// Returns the beginning of a sentence.
+    /// Returns whether one flaw is likely to do the harms with these values of [`Cause::shows`](super::Cause::shows). It is not if data is
+    /// missing in one, and the other has data that should not be there.
+    pub(super) fn are_akin(one: &str, other: &str) -> bool {
+        let lacks = |shows: &str| match serde_json::from_value(shows.into()).ok()? {
+            Self::Twice | Self::Invented => Some(false),
+            harm => harm.is_lack().then_some(true),
+        };
+        lacks(one).zip(lacks(other)).is_none_or(|(a, b)| a == b)
+    }
+
+    /// Returns the beginning of the sentence about a finding with this harm. It says what the proof shows, and no more.
+    pub(crate) fn headline(self, found: &FindingEntry) -> &'static str {
+        let own = SEEN.iter().find(|it| it.0 == found.code);
+        match (self, own) {
+            (_, Some(own)) if self == Self::of(&found.code, "", false) => own.1,
+            (Self::Isolation, _) if found.order.iter().any(|it| it.kind == Dependency::Rt) => {
+                "The answers contradict the order in which the calls ran"
+            }
+            (Self::Wrong, _) if found.witness.len() < 2 => "An answer is wrong",
+            _ => self.words(),
+        }
+    }
+
+    /// Returns what all findings with this harm show.
     pub(super) fn words(self) -> &'static str {
         match self {
-            Self::Lost => "Acknowledged data is lost",
+            Self::Lost => "Acknowledged data is missing from reads",
             Self::TakenBack => "Data that was read is taken back",
             Self::Diverged => "Replicas differ",
-            Self::Half => "A part of a transaction is missing",
-            Self::Twice => "A write takes effect twice",
+            Self::Half => "A read shows only a part of a transaction",
+            Self::Twice => "A write takes effect more than once",
             Self::Invented => "Data is read that nobody has committed",
-            Self::Stale => "A read returns stale data",
-            Self::Isolation => "Calls are not isolated",
+            Self::Stale => "A read misses an earlier write",
+            Self::Isolation => "No order of the calls explains their answers",
             Self::Wrong => "Answers contradict each other",
             Self::NoStart => "A server does not start",
             Self::Crash => "A server crashes",

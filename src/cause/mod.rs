@@ -82,11 +82,17 @@ pub(crate) struct Experiment {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Sighting {
     pub(crate) harm: Harm,
+    /// What was seen, if that is known better than by the harm.
+    pub(crate) headline: Option<&'static str>,
     /// The last words of the server, or the title of a vague harm.
     pub(crate) detail: Option<String>,
     pub(crate) diagnosis: Diagnosis,
     /// All faults before the finding.
     pub(crate) had: Vec<Need>,
+    /// The kinds of fault that came only after its first wrong answer.
+    pub(crate) late: Vec<Kind>,
+    /// Whether a node fails at its own data again and again. A slow machine does not explain that.
+    pub(crate) is_stuck: bool,
 }
 
 impl Cause {
@@ -292,8 +298,18 @@ impl Cause {
         }
     }
 
+    /// Returns whether a bug with the other cause may be listed as perhaps the same. Faults in common are not enough.
+    pub(crate) fn is_akin(&self, other: &Self) -> bool {
+        self.is_narrow() || other.is_narrow() || Harm::are_akin(&self.shows, &other.shows)
+    }
+
     /// Returns the conditions as a part of a sentence.
     pub(crate) fn words(&self) -> String {
+        self.words_among(None)
+    }
+
+    /// Works like [`words`](Self::words). Untested conditions may be only some of so many faults.
+    fn words_among(&self, faults: Option<usize>) -> String {
         // Without their moments, several faults of one kind would read as a single one.
         let is_brief = !self.tested && distinct(self.needs.iter().map(Need::bare)).len() > 1;
         let adds_nothing = |it: &Need| {
@@ -309,7 +325,16 @@ impl Cause {
                 .filter(|it| !adds_nothing(it))
                 .map(|it| if is_brief { it.bare() } else { it.clone() }),
         );
-        let mut each = Vec::from_iter(needs.iter().take(NAMED).map(Need::words));
+        let mut each = Vec::from_iter(needs.iter().take(NAMED).enumerate().map(|(at, need)| {
+            let (words, is_repeat) = (
+                need.words(),
+                needs[..at].iter().any(|it| it.bare() == need.bare()),
+            );
+            match words.strip_prefix("a ").filter(|_| is_repeat) {
+                Some(rest) => format!("another {rest}"),
+                None => words,
+            }
+        }));
         each.extend((needs.len() > NAMED).then(|| "further faults".to_owned()));
         let early = if self.first_start {
             ", in the first start"
@@ -321,8 +346,9 @@ impl Cause {
             true if each.len() <= 2 => format!("after {}{early}", each.join(", then ")),
             true => format!("after {}{early}", list(&each)),
             false => format!(
-                "after {}{early} (not yet shown to be the cause)",
-                list(&each)
+                "after {}{early} ({}not yet shown to be the cause)",
+                list(&each),
+                faults.map_or(String::new(), |it| format!("among {it} faults; "))
             ),
         }
     }
@@ -365,6 +391,26 @@ impl Sighting {
         cause.compare(self.cause(), &self.had)
     }
 
+    /// Returns the faults that are suspected until there are experiments, as a part of a sentence.
+    fn suspects(&self) -> String {
+        let mut cause = self.cause().clone();
+        let is_early = |it: &Need| !self.late.contains(&it.fault);
+        if cause.needs.iter().any(is_early) {
+            cause.needs.retain(is_early);
+        }
+        let names = |cause: &Cause, kind: Kind| cause.needs.iter().any(|it| it.fault == kind);
+        // What a power loss has taken may be missed only at a much later start.
+        let loss = self.had.iter().rfind(|it| it.fault == Kind::LoseUnsynced);
+        if let (Harm::NoStart, Some(loss)) = (self.harm, loss)
+            && !names(&cause, loss.fault)
+            && self.diagnosis.lines().is_empty()
+        {
+            cause.needs.insert(0, loss.clone());
+        }
+        let is_left_out = |it: &Need| is_early(it) && !names(&cause, it.fault);
+        cause.words_among(self.had.iter().any(is_left_out).then_some(self.had.len()))
+    }
+
     /// Returns the harm and the cause in one sentence.
     pub(crate) fn sentence(&self) -> String {
         let detail = self.detail.as_ref().map(|it| format!(" ({it})"));
@@ -373,12 +419,13 @@ impl Sighting {
         let words = match cause.needs.is_empty() && !cause.tested && !self.had.is_empty() {
             true => "after faults that differ from run to run (not yet shown to be the cause)"
                 .to_owned(),
-            false => cause.words(),
+            false if cause.tested => cause.words(),
+            false => self.suspects(),
         };
         let with = (!settings.is_empty()).then(|| format!(", with {}", list(settings)));
         let harm = match cause.shows.as_str() {
             subject::command::CHECK_FAILED => "A rule of the application is broken",
-            _ => self.harm.words(),
+            _ => self.headline.unwrap_or(self.harm.words()),
         };
         format!(
             "{harm}{} {}{}.",

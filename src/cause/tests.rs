@@ -139,7 +139,7 @@ fn untested_faults_of_one_kind_keep_what_tells_them_apart() {
     let words = cause(&[WAL, UNDONE], "lost", false).words();
     assert!(
         words.starts_with(
-            "after a power loss that takes the unsynced writes to wal and a power loss "
+            "after a power loss that takes the unsynced writes to wal and another power loss "
         ),
         "{words}"
     );
@@ -154,7 +154,7 @@ fn a_bug_without_faults_is_named_by_its_settings() {
     seen.diagnosis.settings = vec!["locking=share".into(), "plan=index".into()];
     assert_eq!(
         seen.sentence(),
-        "Calls are not isolated without any fault, with locking=share and plan=index."
+        "No order of the calls explains their answers without any fault, with locking=share and plan=index."
     );
 }
 
@@ -180,7 +180,8 @@ fn runs_that_share_no_fault_are_not_said_to_have_had_none() {
 #[test]
 fn the_codes_of_harms_are_in_the_catalogue() {
     let rows = checkers::catalogue::rows();
-    for code in harm::CODES.iter().flat_map(|it| it.1) {
+    let seen = harm::SEEN.iter().map(|it| &it.0);
+    for code in harm::CODES.iter().flat_map(|it| it.1).chain(seen) {
         assert!(rows.iter().any(|row| row.code == *code), "{code}");
     }
 }
@@ -248,4 +249,27 @@ fn our_own_names_split_no_cause_but_those_of_the_server_do() {
             "{other:?}"
         );
     }
+}
+
+#[test]
+fn untested_suspects_hide_no_other_fault_and_follow_no_wrong_answer() {
+    let sentence = |harm, near: &[&str], had: &[&str], late: &[Kind]| {
+        let mut seen = Sighting {
+            harm,
+            had: cause(had, "", false).needs,
+            late: late.to_vec(),
+            ..Sighting::default()
+        };
+        seen.diagnosis.cause = cause(near, "", false);
+        seen.sentence()
+    };
+    let among = sentence(Harm::Lost, &[KILL], &[CUT, ERROR, KILL], &[]);
+    assert!(among.contains("a kill (among 3 faults; not yet"), "{among}");
+    let early = sentence(Harm::Lost, &[KILL, CUT], &[KILL, CUT], &[Kind::Partition]);
+    assert!(early.contains("after a kill (not yet"), "{early}");
+    let start = sentence(Harm::NoStart, &[KILL], &[WAL, KILL, KILL, KILL], &[]);
+    assert!(
+        start.contains("a power loss and a kill (not yet"),
+        "{start}"
+    );
 }

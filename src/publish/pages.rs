@@ -20,7 +20,7 @@ use crate::{
     output::ui::Ui,
     process::bug_report,
     publish::{bug, index},
-    recorded::causes,
+    recorded::{causes, proof},
 };
 
 /// The file name of the report for people.
@@ -172,7 +172,7 @@ fn findings(dir: &RunDir, report: &Report, ui: &Ui) -> Exit {
     let all = VerdictFile::new(report, 0).findings;
     let mut exit = Exit::Pass;
     for (view, entry) in report.findings.iter().zip(all).take(MAX_FOLDERS) {
-        let folder = folder(view.number, &entry.code);
+        let folder = proof::folder(view.number, &entry.code);
         if let Err(e) = dir.write_json(&format!("{folder}/finding.json"), &entry) {
             ui.warn(&e.to_string());
         }
@@ -182,17 +182,13 @@ fn findings(dir: &RunDir, report: &Report, ui: &Ui) -> Exit {
     exit
 }
 
-fn folder(number: usize, code: &str) -> String {
-    format!("findings/{}", safe_name(&format!("{number}-{code}")))
-}
-
 /// Writes `minimal.jsonl` into the folder of each finding. The file has the calls that prove the finding, and `schism check` can
 /// read it.
 pub(crate) fn minimal(dir: &RunDir, judged: &Judged) -> Result<(), Failure> {
     let findings = judged.report.findings.iter().take(MAX_FOLDERS);
     for view in findings.filter(|view| !view.finding.witness.is_empty()) {
-        let folder = folder(view.number, &view.finding.code);
-        let to = dir.file(&format!("{folder}/minimal.jsonl"))?;
+        let folder = proof::folder(view.number, &view.finding.code);
+        let to = dir.file(&format!("{folder}/{}", proof::FILE))?;
         let part = judged.history.part(&view.finding.witness);
         subject::save(&*part, Notation::Journal, &to)?;
     }

@@ -21,7 +21,7 @@ use subject::{
 };
 
 use super::{
-    complaints, explained, logs,
+    complaints, explained, logs, proof,
     remains::CRASH,
     signature::{self, Mark},
 };
@@ -51,7 +51,13 @@ pub(crate) fn gist(dir: &Path, report: &Report) -> Option<Gist> {
         (
             explained.contains_key(&found.number),
             !it.cause().tested,
-            it.harm,
+            // A repeated write makes transactions look torn, and not the other way round.
+            if it.harm == Harm::Twice {
+                Harm::Half
+            } else {
+                it.harm
+            },
+            it.harm != Harm::Twice,
             found.witness.len(),
         )
     })?;
@@ -59,6 +65,7 @@ pub(crate) fn gist(dir: &Path, report: &Report) -> Option<Gist> {
     (gist.finding, gist.sentence, gist.experiments) =
         (found.number, seen.sentence(), seen.diagnosis.lines());
     gist.faults = scene.to_draw(found, seen.cause());
+    gist.missed = proof::miss(dir, found).map(|it| (it.had, it.read));
     gist.leaders = scene
         .story
         .iter()
@@ -189,6 +196,10 @@ impl<'a> Scene<'a> {
         };
         let signature = signature::of_finding(self.dir, found, &self.entries).unwrap_or_default();
         let says = Mark::new(&found.code, &signature, None).says();
+        let wrong = proof::miss(self.dir, found).map_or(found.until, |it| it.at);
+        let (early, late) = all.split_at(all.partition_point(|it| it.0.began <= wrong));
+        let late = late.iter().map(|it| it.1.fault);
+        let late = late.filter(|kind| early.iter().all(|it| it.1.fault != *kind));
         let (had, near) = match self.episode(found) {
             Some(steps) => (
                 self.of_steps(&self.story[..self.story.partition_point(|it| it.at <= found.until)]),
@@ -220,41 +231,43 @@ impl<'a> Scene<'a> {
                 },
                 ..Diagnosis::default()
             });
-        let complaints = [NO_RECOVERY, SUSPICIOUS_LOG]
+        let logs = [NO_RECOVERY, SUSPICIOUS_LOG]
             .contains(&found.code.as_str())
-            .then(|| complaints::worst(&logs::read(self.dir), &self.entries));
+            .then(|| logs::read(self.dir));
+        let complaints = logs.as_ref().map(|it| complaints::worst(it, &self.entries));
         diagnosis.cause.logs = complaints.as_ref().map(|it| it.keys().cloned().collect());
-        let logged = complaints
-            .iter()
-            .flatten()
-            .map(|it| format!("; a log says “{}”", inert(it.1, 100)));
+        let endless = logs.as_deref().and_then(complaints::endless);
+        let logged = match &endless {
+            Some((node, line, times)) => {
+                format!("; {node} logs “{}” {times} times", inert(line, 100))
+            }
+            None => (complaints.iter().flatten())
+                .map(|it| format!("; a log says “{}”", inert(it.1, 100)))
+                .collect(),
+        };
         let detail = match signature::basis(&found.code, &found.title, found.until, &self.entries) {
-            Some(Entry::Exit(it)) => it
-                .said
-                .reason()
-                .map(|line| format!("“{}”", inert(&reports::bug::message(line), 80))),
-            _ => (harm.is_vague() || harm == Harm::NoProgress)
-                .then(|| found.title.clone() + &String::from_iter(logged)),
+            Some(Entry::Exit(it)) => signature::in_words(self.dir, it),
+            _ => {
+                (harm.is_vague() || harm == Harm::NoProgress).then(|| found.title.clone() + &logged)
+            }
         };
         Sighting {
             harm,
+            headline: Some(harm.headline(found)),
             detail,
             diagnosis,
+            // Under a failing disk, the repeats prove nothing.
+            is_stuck: endless.is_some() && !had.iter().any(Need::is_disk_error),
+            late: late.collect(),
             had,
         }
     }
 
-    /// Returns the faults for the picture of a finding, each with its words.
+    /// Returns the faults for the picture of a finding, each with what it has taken.
     fn to_draw(&self, found: &FindingEntry, cause: &Cause) -> Vec<(FaultId, String)> {
         let drawn = |span: &FaultSpan, need: &Need| {
-            (
-                span.id,
-                if need.fault == Kind::Partition {
-                    span.what.clone()
-                } else {
-                    need.words()
-                },
-            )
+            let words = (!need.takes.is_empty()).then(|| need.words());
+            (span.id, words.unwrap_or_default())
         };
         let (mut rest, near) = (self.before(found), self.near(found));
         if !cause.tested || self.episode(found).is_some() {

@@ -14,6 +14,16 @@ const START: &str = "=== schism starts";
 /// The largest number of complaints that count.
 const MOST: usize = 3;
 
+/// The number of repeats that make a node stuck, and the number of last lines among which one must be.
+const REPEATS: usize = 100;
+const LAST: usize = 40;
+
+/// Lines with which a server gives up an attempt to use its own data.
+static REJECTS: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"(?i-u)\b(failed|cannot|can't|could not|unable|error)( to| while)? (load|restor|replay|decod)";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+
 /// Lines that report a warning, an error, harm to the data, and what any fault brings about.
 static SIGNS: LazyLock<[Regex; 4]> = LazyLock::new(|| {
     let patterns = [
@@ -54,4 +64,17 @@ pub(super) fn worst(logs: &[NodeLog], entries: &[Entry]) -> BTreeMap<String, Str
         }
     }
     if grave.is_empty() { others } else { grave }
+}
+
+/// Returns a node that fails to load its data again and again until the end of its log, with its line and the number of repeats.
+pub(super) fn endless(logs: &[NodeLog]) -> Option<(&str, String, usize)> {
+    let [.., usual] = &*SIGNS;
+    let rejects = |line: &&str| REJECTS.is_match(line) && !usual.is_match(line);
+    logs.iter().find_map(|log| {
+        let life = log.text.rsplit(START).next()?;
+        let last = life.lines().rev().take(LAST).find(rejects)?;
+        let (all, own) = (life.lines().filter(rejects), shape(last));
+        let times = all.filter(|it| shape(it) == own).count();
+        (times >= REPEATS).then(|| (log.node.as_str(), reports::bug::message(last), times))
+    })
 }

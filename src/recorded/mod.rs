@@ -6,6 +6,7 @@ pub(crate) mod causes;
 mod complaints;
 pub(crate) mod explained;
 pub(crate) mod logs;
+pub(crate) mod proof;
 pub(crate) mod receivers;
 pub(crate) mod recipe;
 pub(crate) mod remains;

@@ -7,7 +7,7 @@ use checkers::{
     health::{CRASHED, NO_RECOVERY, NO_RESTART, SUSPICIOUS_LOG, names},
 };
 use history::Nanos;
-use reports::FindingEntry;
+use reports::{FindingEntry, escape::inert};
 use subject::health::{Ended, Entry, LastWords};
 
 use crate::cause::{neutral, wording};
@@ -136,6 +136,38 @@ pub(crate) fn of_exit(run: &Path, ended: &Ended) -> Option<String> {
         first if first == last => last,
         first => format!("{last}{FROM}{first}"),
     })
+}
+
+/// Returns the words that name a death in a headline: its reason, and the function or the file in which it happened.
+pub(super) fn in_words(run: &Path, Ended { exit, said }: &Ended) -> Option<String> {
+    let is_banner = |line: &str| ["---", "===", "***"].iter().any(|it| line.ends_with(it));
+    // A signal gives a process no time for last words. Unless it has reported trouble, its last line is about other things.
+    let mut named = said.clone();
+    named.name_if_silent("it", &exit.ending);
+    let is_signal = exit.ending.parse().is_ok_and(|status: i32| status > 128);
+    if is_signal && named.reason() != said.reason() && said.warning() != said.reason().or(Some(""))
+    {
+        return named.reason().map(str::to_owned);
+    }
+    let mut line = said.reason()?;
+    // A banner only announces the line that follows.
+    if is_banner(line) {
+        let after = said.tail.rsplit(|it| it == line).next().unwrap_or_default();
+        let has_banner = after.len() < said.tail.len();
+        line = after
+            .first()
+            .filter(|_| has_banner)
+            .map_or(line, String::as_str);
+    }
+    let message = match is_banner(line) {
+        true => line.trim_matches(['-', '=', '*', ' ']).to_owned(),
+        false => reports::bug::message(line),
+    };
+    let stack = frames(&run.join("nodes").join(&exit.node), said);
+    let place = said.origin().and_then(|it| it.place.as_ref());
+    let place = place.or(stack.first()).filter(|it| !message.contains(*it));
+    let place = place.map_or(String::new(), |it| format!(" in {}", inert(it, 60)));
+    Some(format!("“{}”{place}", inert(&message, 80)))
 }
 
 /// Returns a signature without the first sign of its death, as release 0.3.0 had it.

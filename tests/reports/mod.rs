@@ -28,13 +28,17 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
     let text = |value: &Value| value.as_str().expect("text").to_owned();
     page.is_whole("FAIL").says(&[
         "linearizable means",
-        text(&verdict["story"]).split(", while").next().expect("a story"),
-"stale read on key 5, amid",
-"Acknowledged data is lost after a wrong clock, a partition and a kill (not yet shown to be the cause).",
+        text(&verdict["story"])
+            .lines()
+            .last()
+            .and_then(|it| it.split(". ").next())
+            .expect("a story"),
+        "Acknowledged data is missing from reads after ",
+        "missed by",
         "What happened",
         "Could the test be wrong?",
         &format!("schism repro {} --tries 20", text(run)),
-        &format!("schism shrink {}/1", text(run)),
+        &format!("schism shrink {}/2", text(run)),
         "R=1, W=1, N=5: R + W ≤ N",
     ]);
     let findings = page.section("findings");

@@ -129,3 +129,150 @@ fn outages_with_one_answer_differ_by_the_complaints_of_any_node() {
     };
     assert_eq!(outage(deletes).likeness(&released), Likeness::Same);
 }
+
+fn finding(code: &str, witness: &[u32], order: serde_json::Value) -> FindingEntry {
+    let found = json!({
+        "number": 1, "code": code, "title": "", "property": "", "explanation": "", "witness": witness, "from": 0, "until": 99,
+        "minimal": true, "confidence": "", "more": 0, "during": [], "order": order,
+    });
+    serde_json::from_value(found).unwrap()
+}
+
+#[test]
+fn a_headline_claims_no_more_than_its_proof_and_leaves_the_cause_as_it_is() {
+    for (code, shows, never) in [
+        ("lost-message", "lost", "data"),
+        ("lost-write", "lost", "lost"),
+        ("stale-read", "stale", "stale"),
+        ("wrong-total", "half", "transaction"),
+        ("torn-appends", "half", "missing"),
+        ("counter-too-high", "twice", "write"),
+        ("incompatible-order", "incompatible-order", "isolated"),
+        ("malformed-answer", "malformed-answer", "each other"),
+    ] {
+        let seen = seen((code, ""), ["kill", "", ""], "");
+        assert_eq!(seen.cause().shows, shows);
+        assert!(!seen.sentence().contains(never), "{}", seen.sentence());
+    }
+    let cycle = |kind| {
+        let order = json!([{ "before": 0, "after": 2, "kind": kind, "because": "" }]);
+        Harm::Isolation.headline(&finding("G0-realtime", &[0, 2], order))
+    };
+    assert_ne!(cycle("rt"), cycle("ww"));
+}
+
+#[test]
+fn a_death_is_named_by_its_reason_its_function_or_else_its_signal() {
+    let trace = |function| {
+        format!("7:M 21 Nov 2026 12:00:01.5 # db crashed by signal: 11\ndb({function}+0xab)[0x57]")
+    };
+    let banner = "--- RDB ERROR DETECTED ---";
+    for (log, words) in [
+        (trace("apply"), "“db crashed by signal: 11” in apply"),
+        (trace("compact"), "“db crashed by signal: 11” in compact"),
+        (format!("{banner}\nUnexpected EOF\nbye"), "“Unexpected EOF”"),
+        (banner.to_owned(), "“RDB ERROR DETECTED”"),
+        ("serving".to_owned(), "it ended by SIGSEGV"),
+    ] {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::create_dir_all(dir.path().join("nodes/n1")).unwrap();
+        std::fs::write(dir.path().join("nodes/n1/db.log"), &log).unwrap();
+        let ending = if log.starts_with(banner) { "1" } else { "139" };
+        let exit =
+            json!({ "node": "n1", "alive": 0, "seen": 1, "ending": ending, "when": "starting" });
+        let ended = subject::health::Ended {
+            exit: serde_json::from_value(exit).unwrap(),
+            said: subject::health::LastWords::of(&[log]),
+        };
+        assert_eq!(signature::in_words(dir.path(), &ended).unwrap(), words);
+    }
+}
+
+#[test]
+fn only_a_node_that_rejects_its_data_to_the_end_is_stuck() {
+    let rejects = "# Failed to load snapshot 7\n";
+    let kill = ["kill", "", ""];
+    for (fault, log, is_stuck) in [
+        (kill, rejects.repeat(390), true),
+        (kill, rejects.repeat(3), false),
+        (kill, rejects.repeat(390) + &"loaded\n".repeat(50), false),
+        (kill, "ERROR still in recovery\n".repeat(390), false),
+        (kill, "failed to load: timed out\n".repeat(390), false),
+        (["disk", "reads fail", ""], rejects.repeat(390), false),
+    ] {
+        let seen = seen((NO_RECOVERY, "n1 does not serve"), fault, &log);
+        assert_eq!(seen.is_stuck, is_stuck, "{}", seen.sentence());
+        assert!(!is_stuck || seen.sentence().contains("snapshot 7” 390 times"));
+    }
+}
+
+#[test]
+fn the_miss_is_the_first_read_that_lacks_a_value() {
+    let rw = json!([{ "before": 2, "after": 0, "kind": "rw", "because": "" }]);
+    for (code, calls, order, wanted) in [
+        (
+            "stale-read",
+            json!([["write", 1], ["write", 2], ["read", 1]]),
+            json!([]),
+            Some((2, 4)),
+        ),
+        (
+            "lost-write",
+            json!([["cas", [1, 2]], ["read", 2], ["read", null], ["read", null]]),
+            json!([]),
+            Some((0, 4)),
+        ),
+        (
+            "lost-element",
+            json!([["add", 1], ["read", [1]], ["read", [2]]]),
+            json!([]),
+            Some((0, 4)),
+        ),
+        (
+            "lost-element",
+            json!([["read", [1]], ["read", [2]]]),
+            json!([]),
+            Some((0, 2)),
+        ),
+        (
+            "lost-write",
+            json!([
+                ["txn", [["append", 1, 7]]],
+                ["txn", [["r", 2, []]]],
+                ["txn", [["r", 1, []]]]
+            ]),
+            json!([]),
+            Some((0, 4)),
+        ),
+        (
+            "non-monotonic-read",
+            json!([["write", 1], ["read", 2], ["read", 1]]),
+            json!([]),
+            Some((2, 4)),
+        ),
+        (
+            "G-single-realtime",
+            json!([["txn", []], ["txn", []]]),
+            rw,
+            Some((0, 2)),
+        ),
+        (
+            "phantom-value",
+            json!([["write", 1], ["read", 7]]),
+            json!([]),
+            None,
+        ),
+    ] {
+        let (dir, calls) = (tempfile::tempdir().unwrap(), calls.as_array().unwrap());
+        let events = calls.iter().flat_map(|it| [("invoke", it), ("ok", it)]);
+        let events = events.enumerate().map(|(at, (sort, call))| {
+            let event = json!({ "index": at, "time": at, "process": 0, "type": sort, "f": call[0], "value": call[1] });
+            event.to_string() + "\n"
+        });
+        let folder = dir.path().join(proof::folder(1, code));
+        std::fs::create_dir_all(&folder).unwrap();
+        std::fs::write(folder.join(proof::FILE), String::from_iter(events)).unwrap();
+        let miss = proof::miss(dir.path(), &finding(code, &[0, 2, 4, 6], order));
+        assert_eq!(miss.map(|it| (it.had.0, it.read.0)), wanted, "{calls:?}");
+    }
+}
