@@ -174,6 +174,12 @@ impl Tally {
         self.record.moments.merge(&outcome.moments);
         if let Some((covered, crashes)) = hunt.covered.as_mut().zip(outcome.crashes.as_ref()) {
             covered.states += crashes.tried - crashes.undecided;
+            let config = plan.layers.config().ok();
+            let kinds = config.iter().flat_map(|it| it.faults.kinds());
+            let kinds = kinds.filter(|_| crashes.tried > crashes.undecided);
+            covered
+                .kinds_of_states
+                .extend(kinds.map(|it| it.word().to_owned()));
         }
         if plan.crashes.is_none() {
             let more = ((outcome.took.as_secs() + DRAW / 2) / DRAW).saturating_sub(1);

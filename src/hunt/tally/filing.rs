@@ -160,8 +160,8 @@ impl Tally {
             .bug
             .clone()
             .or_else(|| same.next().map(|it| (it.0.clone(), it.1.clone())));
-        let is_doubtful =
-            symptom.finding.code == NO_RECOVERY && !symptom.is_cured && !seen.cause().tested;
+        let is_doubtful = symptom.finding.code == NO_RECOVERY
+            && !(symptom.is_cured || seen.is_stuck || seen.cause().tested);
         let open = if is_doubtful {
             Standing::Doubtful
         } else {
@@ -440,6 +440,7 @@ impl Tally {
                 .map(|it| (&it.0, &it.1))
                 .chain(self.causes(cause).filter(|it| self.accepts(it.0)));
             let like = others
+                .filter(|it| it.1.is_akin(cause))
                 .map(|it| (it.0, it.1.compare(cause, &had)))
                 .filter(|it| it.1 > Likeness::Other);
             let perhaps = like

@@ -265,6 +265,43 @@ fn a_cause_that_is_found_late_takes_in_its_earlier_symptoms() {
 }
 
 #[test]
+fn missing_data_is_not_listed_below_a_surplus_for_a_fault_in_common() {
+    for (first, listed) in [("invented", 2), ("lost", 1), ("G0", 1)] {
+        let mut tally = tally(Ordeal::Strike, 1);
+        for shows in [first, "stale"] {
+            tally.after(1, &caused(shows, &["{ fault: partition }"], true));
+            tally.regroup();
+        }
+        assert_eq!(tally.record.hunt.listed().len(), listed, "{first}");
+    }
+}
+
+#[test]
+fn a_node_that_is_stuck_on_its_data_is_no_doubtful_case() {
+    let mut outcome = failure(NO_RECOVERY, None);
+    outcome.symptoms[0].seen.is_stuck = true;
+    assert_eq!(tally(Ordeal::Strike, 3).after(3, &outcome), Exit::Fail);
+}
+
+#[test]
+fn crash_states_count_as_faults_that_were_tried_and_the_impossible_is_folded_away() {
+    let (mut tally, mut plan) = (tally(Ordeal::CrashState, 1), Plan::example(1, true));
+    let kinds = [("kill", true), ("lose-unsynced", true), ("fill", false)];
+    tally.record.hunt.covered.as_mut().unwrap().kinds = kinds.map(|it| (it.0.into(), it.1)).into();
+    let origin = crate::config::Origin::Defaults;
+    (plan.layers.set("faults", "lose-unsynced".into(), origin)).unwrap();
+    tally.add(&plan, 0.0, &states(Ending::Pass, 90, 60), Vec::new());
+    let (hunt, map) = (&tally.record.hunt, Map::new());
+    assert!(hunt.work(&map).contains("60 faults"));
+    let never = ("never tried", "faults: kill".to_owned());
+    assert!(hunt.coverage(&map).contains(&never));
+    let page = hunt.page(&map);
+    let (open, folded) = page.split_once("<details id=\"impossible\">").unwrap();
+    assert!(open.contains("<b>60</b>faults"));
+    assert!(!open.contains("faults: fill") && folded.contains("faults: fill"));
+}
+
+#[test]
 fn experiments_make_a_finding_known_only_if_it_had_the_accepted_conditions() {
     let known = caused("lost-write", &[WAL], true).symptoms.remove(0).seen;
     let id = known.cause().id("kv");
