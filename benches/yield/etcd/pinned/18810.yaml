@@ -5,5 +5,5 @@ workload: set-full
 run: { time: 5s }
 schedule:
   script:
-    - { at: 1s, inject: { disk: { how: eio-write, path: "**db.tmp*" } }, for: 3s }
+    - { at: 1s, on: { file: "db.tmp*", op: write }, inject: { disk: { how: one-error } }, for: 100ms }
     - { at: 2s, inject: { maintenance: { chore: defragment } }, for: 100ms }

@@ -1,0 +1,1 @@
+../../../bugs/stories/etcd-20221.yaml
