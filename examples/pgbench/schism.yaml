@@ -1,4 +1,4 @@
-# pgbench under faults, with a check of its sums. See docs/guides/own-program.md.
+# pgbench under faults, with a check of its sums. See docs/reference/command.md.
 target: postgres
 cluster: { lab: 1 }
 faults: { kill: { every: 4s, for: 1s } }
