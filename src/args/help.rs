@@ -1,6 +1,6 @@
-//! The layout of the two help texts that a newcomer sees first: `schism --help` and `schism run -h`.
+//! The layout of `schism --help`.
 
-use clap::{Arg, builder::Styles};
+use clap::builder::Styles;
 
 /// The commands by purpose, each with a summary that fits on one line.
 const GROUPS: [(&str, &[(&str, &str)]); 6] = [
@@ -86,36 +86,6 @@ const GROUPS: [(&str, &[(&str, &str)]); 6] = [
     ),
 ];
 
-/// The arguments that `schism run -h` shows, each with a summary that fits on one line.
-const USUAL: [(&str, &str); 15] = [
-    (
-        "what",
-        "What to test. Default: ./schism.yaml, else embedded",
-    ),
-    ("dry_run", "Only list the cases"),
-    ("repeat", "Run each case N times, with different seeds"),
-    ("lab", "Create N nodes on this machine (needs root)"),
-    ("node", "Use this host over SSH; repeat for each node"),
-    ("compose", "Use the containers of this Compose file"),
-    ("program", "Test your own node, as Maelstrom does"),
-    ("at", "Call a server that is already running"),
-    ("workload", "Such as register; see `schism list workloads`"),
-    ("set", "Set any value, such as target.mode=quorum"),
-    ("rate", "Calls to start per second, such as 1000/s"),
-    ("time", "How long clients and faults run"),
-    ("seed", "Repeat the decisions of an earlier run"),
-    ("faults", "Such as partition,kill; see `schism list faults`"),
-    ("json", "Print events as JSON lines"),
-];
-
-/// The end of `schism run -h`.
-pub(super) const RUN_BRIEFLY: &str = "\
-Examples:
-    schism run embedded --set target.mode=quorum --faults partition
-    sudo schism run etcd --lab 5 --faults partition,kill,pause --time 60s
-
-These are the usual flags. `schism run --help` has all, with more examples.";
-
 /// Returns the template of `schism --help`. Clap itself cannot put commands under headings.
 pub(super) fn overview() -> String {
     let styles = Styles::default();
@@ -128,17 +98,6 @@ pub(super) fn overview() -> String {
         }
     }
     text + &format!("\n{heading}Options:{heading:#}\n{{options}}{{after-help}}")
-}
-
-/// Moves the description of an argument of `schism run` to the long help. The short help gets its summary, or leaves it out.
-pub(super) fn brief(arg: Arg) -> Arg {
-    let full = arg.get_long_help().or(arg.get_help()).cloned();
-    let usual = USUAL.iter().find(|(id, _)| arg.get_id() == id);
-    let arg = arg.long_help(full.unwrap_or_default());
-    match usual {
-        Some((_, summary)) => arg.help(*summary),
-        None => arg.hide_short_help(true),
-    }
 }
 
 #[cfg(test)]
@@ -159,15 +118,5 @@ mod tests {
         shown.sort_unstable();
         grouped.sort_unstable();
         assert_eq!(grouped, shown);
-    }
-
-    #[test]
-    fn every_usual_argument_exists() {
-        let cli = Cli::command();
-        let run = cli.find_subcommand("run").unwrap();
-        let shown = run
-            .get_arguments()
-            .filter(|it| !it.is_hide_short_help_set());
-        assert_eq!(shown.count(), USUAL.len());
     }
 }

@@ -2,21 +2,41 @@
 
 use clap::{Arg, Args};
 
-use super::{CiChoice, RunArgs};
+use super::{CiChoice, RunArgs, usual::Help};
+
+/// What the help of `schism hunt` puts first.
+pub(super) const HELP: Help = Help {
+    usual: &[
+        (
+            "what",
+            "What to test. Default: ./schism.yaml, else embedded",
+        ),
+        ("budget", "Time limit for the whole hunt. Default: 10m"),
+        ("lab", "Create clusters of up to N nodes (needs root)"),
+        ("node", "Use this host over SSH; repeat for each node"),
+        ("compose", "Use the containers of this Compose file"),
+        ("until_fail", "Stop searching at the first new bug"),
+        ("workload", "Only this one, such as register"),
+        ("faults", "Limit the nemesis, such as to partition,kill"),
+        ("set", "Fix any value, such as target.version=3.5"),
+        ("jobs", "Run N clusters at once"),
+        ("dry_run", "Only check the configuration"),
+        ("json", "Print events as JSON lines"),
+    ],
+    examples: "\
+Examples:
+    sudo schism hunt etcd --lab 3 --budget 30m
+    sudo schism hunt ./mydb.yaml --lab 3 --until-fail
+    schism hunt embedded --reads local --expect linearizable --workload register",
+    more_examples: "
+    sudo schism hunt nats --lab 3 --budget 8h --jobs 4 --set target.version=latest",
+    description: "Starts many clusters, and chooses their settings, workloads, faults and admin operations. What you set stays fixed. \
+        Each bug is tried again on fresh clusters, and made smaller. The next hunt with the same folder of runs continues from here.",
+};
 
 /// The arguments of `schism hunt`: those of `schism run`, without the flags that select cases.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "\
-Runs one cluster after the other, each with other settings, calls and faults. What you set stays fixed. Each bug is repeated on \
-    fresh clusters and made smaller; this takes at most half of the budget. What a hunt has tried is kept in the folder of runs, and \
-    the next hunt continues from there.
-
-Examples:
-    sudo schism hunt etcd --lab 3 --budget 30m
-    sudo schism hunt nats --lab 3 --budget 8h --jobs 4 --set target.version=latest
-    sudo schism hunt ./mydb.http.yaml --lab 3 --until-fail
-    schism hunt embedded --reads local --workload register --expect linearizable --until-fail",
     mut_arg("what", |arg| arg.value_name("FILE|TARGET").help(
         "What to test: the name of a target, an adapter's file, or a configuration file. Default: ./schism.yaml if it exists, else embedded"
     ).long_help(None)),

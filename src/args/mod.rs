@@ -16,12 +16,14 @@ mod new;
 mod run;
 mod runs;
 mod test;
+mod usual;
 
 use std::path::PathBuf;
 
 use clap::{Parser, Subcommand, ValueEnum};
 use subject::{exit, passwords};
 
+use self::usual::UsualFirst as _;
 pub(crate) use self::{
     adapter::{AdapterCommand, AdapterTestArgs, AdapterTryArgs},
     campaign::{CampaignArgs, CaseArgs},
@@ -51,7 +53,7 @@ pub(crate) fn words() -> impl Iterator<Item = String> {
 
 /// The whole command line.
 #[derive(Debug, Parser)]
-#[command(name = "schism", version, about, help_template = help::overview(), after_help = exit::TABLE, propagate_version = true)]
+#[command(name = "schism", version, about, help_template = help::overview(), after_help = exit::TABLE, propagate_version = true, usual_first())]
 pub(crate) struct Cli {
     /// Folder of runs.
     #[arg(
@@ -105,10 +107,9 @@ pub(crate) enum When {
 pub(crate) enum Command {
     /// Show what schism does on a built-in five-node store (20 seconds, no root, no database).
     Demo(DemoArgs),
-    /// Run a workload against a cluster while injecting faults, then check the recorded history.
-    #[command(mut_args = help::brief, after_help = help::RUN_BRIEFLY, after_long_help = run::EXAMPLES)]
+    /// Run a workload on a cluster under faults, and check the recorded history.
     Run(Box<RunArgs>),
-    /// Search a system for bugs within a time limit, and report each bug once, with a file that repeats it.
+    /// Search a system for bugs, and report each once, with a file that repeats it.
     Hunt(Box<HuntArgs>),
     /// Test your own node with Maelstrom's command line: the flags and defaults of `maelstrom test`.
     Test(Box<TestArgs>),

@@ -4,23 +4,46 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
-use super::{CampaignArgs, CiChoice, EmbeddedFlags};
+use super::{CampaignArgs, CiChoice, EmbeddedFlags, usual::Help};
 
-/// The end of `schism run --help`.
-pub(super) const EXAMPLES: &str = "\
+/// What the help of `schism run` puts first.
+pub(super) const HELP: Help = Help {
+    usual: &[
+        (
+            "what",
+            "What to test. Default: ./schism.yaml, else embedded",
+        ),
+        ("lab", "Create N nodes on this machine (needs root)"),
+        ("node", "Use this host over SSH; repeat for each node"),
+        ("compose", "Use the containers of this Compose file"),
+        ("at", "Call a server that is already running"),
+        ("program", "Test your own node, as Maelstrom does"),
+        ("workload", "Such as register; see `schism list workloads`"),
+        ("faults", "What the nemesis does, such as partition,kill"),
+        ("time", "How long clients and faults run"),
+        ("rate", "Calls to start per second, such as 1000/s"),
+        ("set", "Set any value, such as target.version=3.5"),
+        ("seed", "Repeat the decisions of an earlier run"),
+        ("repeat", "Run N times, with different seeds"),
+        ("dry_run", "Only list the cases"),
+        ("json", "Print events as JSON lines"),
+    ],
+    examples: "\
 Examples:
-    schism run                                 the built-in store, or ./schism.yaml if it exists
     schism run embedded --set target.mode=quorum --faults partition
-    schism run --program ./my-node --workload echo --nodes 3     your own node
-    sudo schism run etcd --lab 5 --faults partition,kill,pause --time 60s
+    sudo schism run etcd --lab 3 --faults partition,kill,pause --time 60s
+    sudo schism run ./mydb.yaml --lab 3 --workload bank",
+    more_examples: "
     schism run etcd --node db1 --node db2 --node db3 --ssh-user admin --faults kill
     sudo schism run etcd --compose docker-compose.yml --faults partition,kill
     schism run etcd --pods shop/app=etcd --faults kill
-    sudo schism run ./mydb.http.yaml --lab 3   your own database; see schism man adapter.yaml
-    schism run nightly.yaml --seed 0x5eed1a7c
+    schism run --program ./my-node --workload echo --nodes 3
     schism run nightly.yaml -E 'workload(register) & !fault(kill)' --shard 2/4 --budget 5h
     schism run nightly.yaml 'register-*/partition' --until-fail
-    schism run --resume latest";
+    schism run --resume latest",
+    description: "Clients call the system while the nemesis injects faults. Checkers then compare the history of the calls with what \
+        the system promises. To let schism choose the workloads and faults, use `schism hunt`.",
+};
 
 /// The arguments of `schism run`.
 #[derive(Debug, Clone, Default, Args)]
@@ -52,7 +75,7 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "NAME", num_args = 1.., help_heading = "Cluster", conflicts_with_all = ["lab", "node", "docker"])]
     pub(crate) podman: Vec<String>,
     /// Compose file whose containers are the nodes. They are started for the run unless they are already running. With --lab,
-    /// their images run in the lab instead, which has every fault. Repeat the flag to merge files. A lone compose.yaml gets its
+    /// their images run in the lab instead, which adds faults of disks and clocks. Repeat the flag to merge files. A lone compose.yaml gets its
     /// override file.
     #[arg(long, value_name = "FILE", help_heading = "Cluster", conflicts_with_all = ["node", "docker", "podman"])]
     pub(crate) compose: Vec<PathBuf>,
@@ -136,11 +159,11 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "SEED", help_heading = "Workload")]
     pub(crate) seed: Option<String>,
 
-    /// Faults to inject, separated by commas, such as partition,kill@leader; or all; or none. `schism list faults`
-    /// shows them.
+    /// Faults that the nemesis injects, separated by commas, such as partition,kill@leader; or all; or none. The fault
+    /// `maintenance` runs admin operations. `schism list faults` shows them all.
     #[arg(long, value_name = "FAULTS", help_heading = "Faults")]
     pub(crate) faults: Option<String>,
-    /// Order of the faults; a configuration file offers more control.
+    /// Order in which the nemesis injects the faults; a configuration file offers more control.
     #[arg(
         long,
         value_name = "overlapping|one-at-a-time|mix|search|crashes|story",

@@ -19,7 +19,7 @@ pub(crate) struct ListArgs {
     /// What to list.
     #[arg(value_enum, default_value_t)]
     pub(crate) what: Listed,
-    /// For targets: one target, to see its chores and tiny values too. For faults: a target or a configuration file, to see
+    /// For targets: one target, to see its admin operations (chores) and tiny values too. For faults: a target or a configuration file, to see
     /// which faults it supports. For cases: the configuration file. Default: ./schism.yaml.
     pub(crate) target: Option<String>,
     /// For faults: create a lab of N nodes for the test, or use the lab with this name.

@@ -45,20 +45,32 @@ fn help_shows_the_exit_codes() {
 }
 
 #[test]
-fn short_help_fits_on_two_screens_and_long_help_has_every_flag() {
+fn short_help_fits_on_one_screen_and_long_help_has_the_usual_flags_first() {
     let shell = Shell::new();
     let help = |args: &[&str]| {
         let said = shell.command(args).env("COLUMNS", "80").output();
         crate::support::ended(said.expect("it starts")).code(0)
     };
-    let short = help(&["run", "-h"]).says("--faults").says("--help").out;
-    assert!(short.lines().count() <= 2 * 24, "{short}");
-    assert!(short.lines().all(|line| line.len() <= 80), "{short}");
-    assert!(!short.contains("--shard"), "{short}");
-    help(&["run", "--help"])
-        .says("--shard")
-        .says("--color")
-        .says("--resume latest");
+    for (command, first) in [("run", "--lab"), ("hunt", "--budget")] {
+        let short = help(&[command, "-h"])
+            .says("--faults")
+            .says("Examples:")
+            .out;
+        assert!(short.lines().count() <= 36, "{short}");
+        assert!(short.lines().all(|line| line.len() <= 80), "{short}");
+        assert!(!short.contains("--shard"), "{short}");
+        let long = help(&[command, "--help"])
+            .says("--shard")
+            .says("--color")
+            .out;
+        let (_, options) = long.split_once("\nOptions:\n").expect("the usual flags");
+        assert!(options.trim_start().starts_with(first), "{long}");
+        let mut headings = long
+            .lines()
+            .filter(|it| !it.starts_with(' ') && it.ends_with(':'));
+        assert_eq!(headings.next(), Some("Examples:"));
+        assert_eq!(headings.next_back(), Some("Embedded store:"));
+    }
     help(&["--help"]).says("Test a system:\n  demo ");
 }
 
