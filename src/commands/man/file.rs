@@ -1,9 +1,18 @@
 //! The manual page `schism.yaml(5)`, generated from the built-in defaults and their comments, so that it always matches
-//! the program.
+//! the program. A test in this file generates the reference page `configuration.md` from the same keys.
 
 use clap_mangen::roff::{Roff, bold, roman};
 
 use crate::{config::DEFAULTS, registry};
+
+/// What the file is, and how it is read.
+const DESCRIPTION: &str = "The YAML file that schism run and schism hunt take as an argument, or find as ./schism.yaml. Later sources \
+    override earlier ones, value by value: the built-in defaults, the file, variables (SCHISM_RUN__TIME=5m sets run.time), flags. An \
+    unknown key is an error, and the message gives its location. Durations and rates have units: 90s, 1000/s. The command schism config \
+    show --origin prints the resolved values and where each one comes from.";
+
+/// The default of the keys under `expect`.
+const PROMISED: &str = "what the target promises";
 
 /// The keys without a default value, with their descriptions. The built-in defaults do not contain these keys.
 const WITHOUT_DEFAULT: &[(&str, &str)] = &[
@@ -160,6 +169,8 @@ struct Key {
     path: String,
     default: String,
     about: String,
+    /// The target that has this key, unless all have it.
+    only: Option<&'static str>,
 }
 
 /// Returns the manual page.
@@ -170,12 +181,7 @@ pub(super) fn page() -> String {
     roff.control("SH", ["NAME"]);
     roff.text([roman("schism.yaml - the configuration of schism run")]);
     roff.control("SH", ["DESCRIPTION"]);
-    roff.text([roman(
-        "The YAML file that schism run takes as an argument, or finds as ./schism.yaml. Later sources override earlier ones, value \
-         by value: the built-in defaults, the file, variables (SCHISM_RUN__TIME=5m sets run.time), flags. An unknown key is an \
-         error, and the message gives its location. Durations and rates have units: 90s, 1000/s. schism config show --origin prints \
-         the resolved values and where each one comes from.",
-    )]);
+    roff.text([roman(DESCRIPTION)]);
     roff.control("SH", ["KEYS"]);
     for key in keys() {
         roff.control("TP", []);
@@ -188,7 +194,11 @@ pub(super) fn page() -> String {
             "" => String::new(),
             about => format!("{about}."),
         };
-        roff.text([roman(format!("{about}{default}").trim().to_owned())]);
+        let only = key
+            .only
+            .map(|name| format!("{name} only: "))
+            .unwrap_or_default();
+        roff.text([roman(format!("{only}{about}{default}").trim().to_owned())]);
     }
     roff.control("SH", ["DEFAULTS"]);
     roff.control("nf", []);
@@ -226,6 +236,7 @@ fn keys() -> Vec<Key> {
                 path: names.join("."),
                 default: value.to_owned(),
                 about: about.to_owned(),
+                only: None,
             });
         }
     }
@@ -235,7 +246,8 @@ fn keys() -> Vec<Key> {
         keys.extend(options.map(|(name, default, about)| Key {
             path: format!("target.{name}"),
             default: flow(default),
-            about: format!("{} only: {about}", target.name),
+            about: about.to_owned(),
+            only: Some(target.name),
         }));
     }
     for subject in subject::workloads().iter().filter(|s| s.is_driven()) {
@@ -248,18 +260,21 @@ fn keys() -> Vec<Key> {
                 path: format!("workloads.{}.{name}", subject.name),
                 default: usual.get(name).cloned().map(flow).unwrap_or_default(),
                 about: (*about).to_owned(),
+                only: None,
             });
         }
         keys.push(Key {
             path: format!("expect.{}", subject.name),
-            default: "what the target promises".to_owned(),
+            default: PROMISED.to_owned(),
             about: (subject.expects)().join(", "),
+            only: None,
         });
     }
     keys.extend(WITHOUT_DEFAULT.iter().map(|&(path, about)| Key {
         path: path.to_owned(),
         default: String::new(),
         about: about.to_owned(),
+        only: None,
     }));
     keys
 }
@@ -319,6 +334,54 @@ mod tests {
             }
         }
         assert!(seen > 25, "only {seen} keys were seen");
+    }
+
+    #[cfg(feature = "usual")]
+    #[test]
+    fn the_reference_page_of_the_configuration_has_the_keys_of_the_manual_page() {
+        const EXAMPLE: &str = "\
+target: etcd
+cluster: { lab: 5 }
+workload: lock+watch      # several workloads run at once
+faults:
+  pause: { every: 10s, for: 5s, at: leader }
+run: { time: 90s }";
+        const MAPS: [&str; 5] = ["target", "cluster", "run", "workloads", "expect"];
+        // These are in every build that runs this test, so the page does not depend on its features.
+        const TARGETS: [&str; 5] = ["etcd", "postgres", "patroni", "program", "embedded"];
+        let keys = keys();
+        let table = |heading: &str, belongs: &dyn Fn(&Key) -> bool| {
+            let rows = keys.iter().filter(|key| belongs(key)).map(|key| {
+                let default = match key.default.as_str() {
+                    "" => String::new(),
+                    PROMISED => PROMISED.to_owned(),
+                    value => format!("`{value}`"),
+                };
+                let about = key.about.replace('|', "\\|").replace('<', "&lt;");
+                format!("| `{}` | {default} | {about} |\n", key.path)
+            });
+            format!(
+                "\n## {heading}\n\n| key | default | meaning |\n|---|---|---|\n{}",
+                String::from_iter(rows)
+            )
+        };
+        let map = |key: &Key| {
+            MAPS.into_iter()
+                .find(|map| key.path.split('.').next() == Some(map))
+        };
+        let mut page = format!(
+            "```yaml\n{EXAMPLE}\n```\n\n{DESCRIPTION}\n\nA dot stands for a nested key, and `--set KEY=VALUE` sets any of them. \
+             [Faults](faults.md) has the keys under `faults`, and\n[the guide](../guides/faults.md) shows those under `schedule`. \
+             `schism list targets NAME` has the options of the targets that are\nnot below. `schism man schism.yaml` prints this page.\n"
+        );
+        page += &table("At the top", &|key| map(key).is_none());
+        for name in MAPS {
+            page += &table(name, &|key| map(key) == Some(name) && key.only.is_none());
+        }
+        for name in TARGETS {
+            page += &table(&format!("Options of {name}"), &|key| key.only == Some(name));
+        }
+        crate::selftests::generated::assert_page("configuration.md", "The file schism.yaml", &page);
     }
 
     #[test]
