@@ -3,6 +3,7 @@
 
 mod classes;
 mod codes;
+mod terms;
 mod words;
 
 use std::collections::BTreeSet;

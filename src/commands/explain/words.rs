@@ -9,162 +9,8 @@ use checkers::{
 };
 use nemesis::Kind;
 
+use super::terms::{SPELLINGS, TERMS, meaning};
 use crate::commands::listings;
-
-/// Terms for runs and their results.
-const TERMS: &[(&str, &str)] = &[
-    ("ok", "the call took effect, and its answer is known"),
-    (
-        "info",
-        "no clear answer came, so the call may or may not have taken effect, and may still do so later",
-    ),
-    (
-        "p50",
-        "half of the successful calls took no longer than this",
-    ),
-    (
-        "p90",
-        "90 % of the successful calls took no longer than this",
-    ),
-    (
-        "p99",
-        "99 % of the successful calls took no longer than this",
-    ),
-    (
-        "longest silence",
-        "the longest time during which no call to a node succeeded",
-    ),
-    ("op", "an operation: one call from a client to the system"),
-    (
-        "process",
-        "a client that makes one call at a time; after a call without an answer, it continues under a new process number",
-    ),
-    (
-        "seed",
-        "the number that determines all random decisions of a run; the same seed gives the same plan, but the calls also depend on timing",
-    ),
-    (
-        "finding",
-        "a violation with its proof; further violations of the same kind are only counted",
-    ),
-    (
-        "history",
-        "the record of all calls of a run, with their times and outcomes",
-    ),
-    (
-        "lab",
-        "nodes that schism creates on this machine, each with its own network, processes and files",
-    ),
-    (
-        "campaign",
-        "many runs from one configuration, one for each of its cases",
-    ),
-    (
-        "probe",
-        "a measurement that confirms that a fault is active, or that it is gone",
-    ),
-    (
-        "linearizability",
-        "every call appears to take effect at one moment between its start and its answer",
-    ),
-    ("witness", "the calls that prove a finding"),
-    ("minimal", "a proof that needs every one of its calls"),
-    (
-        "final reads",
-        "reads of all data on every node, after all faults are healed",
-    ),
-    ("planned", "a fault that the schedule contained"),
-    ("injected", "a fault that was applied"),
-    ("verified", "a fault whose effect was confirmed by a probe"),
-    ("healed", "a fault that was undone, as a probe confirmed"),
-    (
-        "known",
-        "a finding that baseline.yaml accepts; a run with only such findings exits with 0",
-    ),
-    ("new", "a finding that is not in baseline.yaml"),
-    (
-        "expired",
-        "a finding whose entry in baseline.yaml is past its expiry date",
-    ),
-    ("drift", "an accepted finding that no longer appears"),
-    (
-        "minority",
-        "the side of a partition with fewer than half of the nodes",
-    ),
-    (
-        "leader",
-        "the node that decides for the others, if the system has one",
-    ),
-    (
-        "quorum",
-        "a group of nodes so large that any two such groups share a node",
-    ),
-    ("nemesis", "the part of schism that injects the faults"),
-    (
-        "workload",
-        "the kind of calls that clients make; `schism list workloads` shows all",
-    ),
-    (
-        "target",
-        "the system under test; `schism list targets` shows all",
-    ),
-    (
-        "fingerprint",
-        "the identity of a finding across runs: its case, its kind, and what was going on when it appeared",
-    ),
-    (
-        "space",
-        "a name that keeps the data of a run apart from other data in the same system",
-    ),
-    (
-        "hunt",
-        "a search for bugs: many runs with drawn setups, workloads and faults, whose findings are grouped and tried again",
-    ),
-    (
-        "moment",
-        "something that a node does, such as a file operation or a line in its log, at which a fault can be aimed",
-    ),
-    (
-        "strike",
-        "a verified fault in a hunt or a search, whether it was aimed at a moment or not",
-    ),
-    (
-        "episode",
-        "one round of a search at moments, or of a story against replication: a few faults, their healing, and the wait until the system is healthy",
-    ),
-    (
-        "chore",
-        "an operator's task, such as a compaction, which the fault `maintenance` runs",
-    ),
-    (
-        "excuse",
-        "a reason why a node may stop or stay down, such as a verified fault of its disk; the failure is then only a warning",
-    ),
-    (
-        "caveat",
-        "documented behaviour of a system that explains a finding; the run still fails, but a hunt does not count a bug",
-    ),
-    (
-        "lead",
-        "a suspicious line, such as a panic, in the log of a process that kept running; it fails a run only with `run.fail_on_leads`",
-    ),
-    (
-        "story",
-        "a schedule without steady load: it makes one step, waits until the cluster has settled, and reads all data",
-    ),
-    (
-        "sweep",
-        "a schedule without faults, which runs the workload on one server for each combination of the clients' options",
-    ),
-    (
-        "digest",
-        "a summary of one node's own copy of the data, which is compared with those of its peers after the final reads",
-    ),
-    (
-        "sieve",
-        "the part of a long run that judges the calls in stretches, and leaves only its suspects to the checkers",
-    ),
-];
 
 /// Returns all meanings of a word that is not a code. Upper-case and lower-case letters count as the same, and so do spaces,
 /// hyphens and underscores.
@@ -182,7 +28,11 @@ pub(super) fn text(word: &str) -> Option<String> {
     let terms = TERMS.iter().filter(|(term, _)| plain(term) == word);
     let terms = terms.map(|(term, words)| format!("{term}: term\n{words}.\n"));
     let kinds = Kind::ALL.iter().filter(|kind| plain(kind.word()) == word);
-    let all = named.chain(terms).chain(kinds.map(fault));
+    let spelled = SPELLINGS.iter().filter(|(name, ..)| *name == word);
+    let spelled = spelled.filter_map(|(name, place, term)| {
+        Some(format!("{name}, {place}: {term}\n{}.\n", meaning(term)?))
+    });
+    let all = named.chain(terms).chain(kinds.map(fault)).chain(spelled);
     let all: Vec<String> = all.chain(promise(&word)).chain(checker(&word)).collect();
     (!all.is_empty()).then(|| all.join("\n"))
 }
@@ -193,7 +43,8 @@ pub(super) fn all() -> Vec<&'static str> {
     let promises = subject::all().flat_map(|subject| (subject.expects)());
     let terms = TERMS.iter().map(|(term, _)| *term);
     let kinds = Kind::ALL.iter().map(|kind| kind.word());
-    promises.chain(terms).chain(kinds).collect()
+    let spelled = SPELLINGS.iter().map(|(name, ..)| *name);
+    promises.chain(terms).chain(kinds).chain(spelled).collect()
 }
 
 fn plain(word: &str) -> String {
@@ -307,24 +158,33 @@ mod tests {
 
     #[test]
     fn the_reference_page_of_terms_is_what_explain_says() {
-        let mut terms = TERMS.to_vec();
-        terms.sort_unstable();
         let levels = Level::ALL.map(|level| (level.name(), of_level(level)));
         let faults = Kind::ALL
             .iter()
             .map(|kind| (kind.word(), kind.about().does));
-        let mut page = "`schism explain WORD` prints each of these. [Anomalies](anomalies.md) has the codes of findings.\n".to_owned();
-        for (heading, rows) in [
-            ("Runs and results", terms),
-            ("Isolation levels", levels.into()),
-            ("Faults", faults.collect()),
-        ] {
-            page += &format!("\n## {heading}\n\n| word | meaning |\n|---|---|\n");
-            page.extend(
-                rows.iter()
-                    .map(|(word, meaning)| format!("| {word} | {meaning} |\n")),
-            );
-        }
+        let table = |heading: &str, rows: &[(&str, &str)]| {
+            let rows = rows
+                .iter()
+                .map(|(word, meaning)| format!("| {word} | {meaning} |\n"));
+            format!(
+                "\n## {heading}\n\n| word | meaning |\n|---|---|\n{}",
+                String::from_iter(rows)
+            )
+        };
+        let spellings = SPELLINGS
+            .iter()
+            .map(|(name, place, term)| format!("| `{name}` | {place} | {term} |\n"));
+        let page = [
+            "`schism explain WORD` prints each of these. [How it works](../guides/how-it-works.md) has the twelve that you need first, \
+             and\n[Anomalies](anomalies.md) has the codes of findings.\n".to_owned(),
+            table("Terms", TERMS),
+            "\n## Names in flags, keys and steps\n\nSome names have two meanings, or differ from the manual's term.\n\n\
+             | name | where | term |\n|---|---|---|\n".to_owned(),
+            spellings.collect(),
+            table("Isolation levels", &levels),
+            table("Faults", &Vec::from_iter(faults)),
+        ]
+        .concat();
         crate::selftests::generated::assert_page("glossary.md", "Glossary", &page);
     }
 }
