@@ -1,4 +1,4 @@
-//! Tests that the documentation has no broken links, that its runs of targets and real bugs are accepted, and that the README's table of
+//! Tests that the documentation has no broken links, that its runs of targets and real bugs are accepted, and that the table of
 //! systems agrees with the output of `schism list targets`.
 
 use std::{
@@ -189,7 +189,6 @@ fn a_dry_run_refuses_what_no_lab_could_do() {
 fn row(target: &Value) -> String {
     let name = target["target"].as_str().expect("a name");
     let page = match name {
-        "embedded" => "guides/theory".to_owned(),
         "patroni" => "targets/postgres".to_owned(),
         "mapreduce" | "spark" | "storm" => "targets/jobs".to_owned(),
         name => format!("targets/{name}"),
@@ -207,7 +206,7 @@ fn row(target: &Value) -> String {
     let workloads = Vec::from_iter(workloads).join(", ");
     let versions = Vec::from_iter(list(&tried["versions"]).iter().map(word)).join(", ");
     format!(
-        "| [{name}](docs/{page}.md) | {versions} | {} | {workloads} |\n",
+        "| [{name}](../{page}.md) | {versions} | {} | {workloads} |\n",
         tried["runs"]
     )
 }
@@ -218,9 +217,9 @@ fn the_table_of_systems_is_what_the_program_lists() {
     const HEAD: &str = "| system | version | runs | workloads |\n|---|---|---|---|\n";
     let listed = Shell::new().schism(&["list", "targets", "--json"]).code(0);
     let targets: Vec<Value> = serde_json::from_str(&listed.out).expect("JSON");
-    let path = root().join("README.md");
-    let readme = fs::read_to_string(&path).expect("the README");
-    let (before, table) = readme.split_once(HEAD).expect("the head of the table");
+    let path = root().join("docs/reference/systems.md");
+    let page = fs::read_to_string(&path).expect("a page");
+    let (before, table) = page.split_once(HEAD).expect("the head of the table");
     let (table, after) = table.split_once("\n\n").expect("text after the table");
     // The row of a target that this build lacks must exist, and stays as it is.
     let kept = |target: &Value| {
@@ -242,6 +241,6 @@ fn the_table_of_systems_is_what_the_program_lists() {
     let wanted = format!("{before}{HEAD}{}\n{after}", rows.concat());
     match std::env::var_os("UPDATE_DOCS") {
         Some(_) => fs::write(&path, wanted).expect("writable"),
-        None => assert!(readme == wanted, "the table is outdated: {UPDATE}"),
+        None => assert!(page == wanted, "the table is outdated: {UPDATE}"),
     }
 }
