@@ -13,7 +13,7 @@ use syn::{Attribute, Expr, GenericArgument, Item, Lit, PathArguments, Type};
 use super::generated::assert_page;
 
 const HEAD: &str = "\
-Every fault with its options. [Choose faults](../guides/faults.md) explains schedules, overlaps and safety.
+Every fault with its options. [The guide](../guides/faults.md) explains schedules and safety, and [another page](schedules.md) overlaps.
 
 ```yaml
 faults:

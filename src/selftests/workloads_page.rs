@@ -8,8 +8,8 @@ use workloads::{Settings as _, Workload};
 use super::generated::assert_page;
 
 const HEAD: &str = "\
-The calls and settings of every workload. [Choose a workload](../guides/workloads.md) says which one to run, and
-[A database of your own](../guides/adapters.md) how an adapter gets the calls.
+The calls and settings of every workload. [The guide](../guides/workloads.md) says which one to run, and
+[Your database](../guides/adapters.md) how an adapter gets the calls.
 
 A call has a function `f`, and may have a `key` and a `value`. The tables show an example of each, in the JSON of an adapter's program
 and of `history.jsonl`. An empty cell means that the field is missing or null. Settings go under `workloads.NAME`, and an adapter gets

@@ -608,7 +608,7 @@ mod tests {
 
     #[test]
     fn the_reference_page_of_adapters_is_up_to_date() {
-        let mut page = "Every key that the file can have. [A database of your own](../guides/adapters.md) shows how to use them.\n".to_owned();
+        let mut page = "Every key that the file can have. [Your database](../guides/adapters.md) shows how to use them.\n".to_owned();
         for Group {
             title, about, keys, ..
         } in GROUPS
