@@ -128,6 +128,9 @@ pub(super) fn said(message: &str) -> String {
             return format!("{before}expected a whole number up to {most}");
         }
     }
+    if let Some((before, _)) = message.split_once("expected struct ") {
+        return format!("{before}expected a map of keys");
+    }
     match message.contains("recursion limit exceeded") {
         true => "the file is nested too deeply".to_owned(),
         false => message.to_owned(),

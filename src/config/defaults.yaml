@@ -1,5 +1,5 @@
 # The built-in defaults. Precedence: flags > SCHISM_… variables > configuration file > these defaults.
-version: 1
+version: 1               # the version of this format
 
 target:
   adapter: embedded      # name of a target, or the file of an adapter; its options go beside this key (schism list targets)
@@ -13,14 +13,14 @@ faults: [partition, kill, pause]   # on a single node, without partition
 schedule: overlapping    # overlapping, one-at-a-time, mix, search, crashes, story; or { sequence: [...] }, { script: [...] }, { quiet: {...} }
 
 run:
-  time: 60s
+  time: 60s              # how long clients and faults run
   concurrency: 4n        # number of clients; 4n means four per node
   rate: 1000/s           # calls to start per second, or unlimited; several workloads share them
   reads: 0.5             # the share of reads in register, set-full, counter and bank, and of read steps in transactions
-  op_timeout: 5s
+  op_timeout: 5s         # how long a call may take before its outcome counts as unknown
   impatient: 0s          # unless 0s, every other client of a node gives up its calls after this time, and only the others wait for op_timeout
   settle: 15s            # how long the cluster may take to recover after all faults are healed
-  seed: random
+  seed: random           # the seed of all random choices; a run prints the one that it has drawn
   fail_fast: false       # stop the clients at the first violation seen during the run
   warn_only: []          # findings about nodes that do not fail the run: all, or some of crashed, no-restart, no-recovery, corrupt-value, diverged
   fail_on_leads: false   # fail if the log of a living process has a panic, a failed assertion or a digest mismatch
