@@ -1,19 +1,32 @@
-//! Tests that run the listings of the guides.
+//! Tests of the guides: their shape, and their listings.
 
-use std::{fs, path::Path};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
 use crate::support::Shell;
 
-/// Returns the code blocks of a guide, each with its language.
-pub(crate) fn blocks(guide: &str) -> Vec<(String, String)> {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guides");
-    let page = fs::read_to_string(page.join(guide)).expect("a page");
-    let parts = page.split("```").skip(1).step_by(2);
-    let block = |part: &str| {
-        let (language, text) = part.split_once('\n').expect("a line with the language");
+fn guides() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guides")
+}
+
+/// Returns the code blocks of a guide between this heading and the next of any level, each with its language.
+pub(crate) fn blocks(guide: &str, heading: &str) -> Vec<(String, String)> {
+    let page = fs::read_to_string(guides().join(guide)).expect("a page");
+    let (_, rest) = page
+        .split_once(&format!("# {heading}\n"))
+        .expect("the heading");
+    let parts = Vec::from_iter(rest.split("```"));
+    let within = parts
+        .chunks_exact(2)
+        .take_while(|it| !it[0].contains("\n#"));
+    let block = |prose_and_block: &[&str]| {
+        let block = prose_and_block[1].split_once('\n');
+        let (language, text) = block.expect("a line with the language");
         (language.to_owned(), text.to_owned())
     };
-    parts.map(block).collect()
+    within.map(block).collect()
 }
 
 /// Writes a listing to the file that the comment in its first line names, under `folder`. Returns that name, if there is one.
@@ -33,7 +46,10 @@ fn path() -> String {
     format!("{}:{others}", ours.expect("a folder").display())
 }
 
+mod shape;
+
 mod nightly {
+    mod adapters;
     mod compose;
     mod regression;
 }

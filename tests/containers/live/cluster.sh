@@ -57,7 +57,7 @@ await ctr version
 load() { "$live/../image.sh" "$@" | ctr --namespace k8s.io images import - >/dev/null; }
 load lab/pause '["bash", "-c", "trap exit TERM; sleep infinity & wait"]' bash sleep
 load lab/etcd '["etcd"]' etcd
-# This image has only the programs that docs/guides/containers.md asks for.
+# This image has only the programs that docs/reference/containers.md asks for.
 load lab/tools '["sh"]' nft sh bash grep sed sleep timeout
 # Add a second tag, because Kubernetes always pulls an image with the tag `latest`, even if the image is already present.
 for image in docker.io/lab/{etcd,tools}; do ctr --namespace k8s.io images tag "$image:latest" "$image:1" >/dev/null; done

@@ -1,4 +1,4 @@
-//! Tests that the files and commands of `docs/guides/compose.md` do what the page says, with a private Docker engine.
+//! Tests that the files and commands for containers in `docs/guides/places.md` do what the page says, with a private Docker engine.
 
 use std::process::Command;
 
@@ -18,7 +18,7 @@ fn the_listings_of_the_page_do_what_it_says() {
     let _alone = root::alone(&["dockerd", "docker-compose", "etcd"]);
     let shell = Shell::new();
     let mut script = format!("{FUNCTIONS}top=$PWD\n");
-    for (language, text) in blocks("compose.md") {
+    for (language, text) in blocks("places.md", "Containers as they are") {
         if let Some(name) = save(&shell, "listings", &text) {
             script += &format!("cp \"$top/listings/{name}\" \"$top/{name}\"\n");
         }

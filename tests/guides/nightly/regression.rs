@@ -1,4 +1,5 @@
-//! Tests that each test of `docs/guides/regression-tests.md` fails while the bug is there, and passes when it is fixed.
+//! Tests that each regression test of `docs/guides/bugs.md` and `examples/regression` fails while the bug is there, and passes when it is
+//! fixed.
 
 use std::{fs, process::Command};
 
@@ -11,10 +12,15 @@ use crate::{
 fn fails_until_the_bug_is_fixed(command: &[&str], manifest: (&str, &str), failure: i32) {
     needs(&command[..1]);
     let shell = Shell::new();
-    for (_, text) in blocks("regression-tests.md") {
+    for (_, text) in blocks("bugs.md", "Keep it fixed") {
         save(&shell, "", &text);
     }
     shell.write(manifest.0, manifest.1);
+    fs::create_dir(shell.path().join("tests")).expect("writable");
+    let rust = include_str!("../../../examples/regression/regressions.rs");
+    shell.write("tests/regressions.rs", rust);
+    let go = include_str!("../../../examples/regression/regressions_test.go");
+    shell.write("regressions_test.go", go);
     let test = || {
         let mut test = Command::new(command[0]);
         // An inner cargo must not use the settings with which these tests are run.

@@ -1,4 +1,4 @@
-//! Tests that the programs and commands of `docs/guides/own-node.md` do what the page says.
+//! Tests that the programs and commands for a node in `docs/guides/theory.md` do what the page says.
 
 use crate::{
     guides::blocks,
@@ -23,7 +23,7 @@ fn the_listings_of_the_page_do_what_it_says() {
     crate::support::needs(&["python3"]);
     let shell = Shell::new();
     let mut seen = Vec::new();
-    for (language, text) in blocks("own-node.md") {
+    for (language, text) in blocks("theory.md", "Write your own node") {
         match language.as_str() {
             // The second line of each program on the page contains the name of its file.
             "python" => {
