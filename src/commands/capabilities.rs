@@ -167,7 +167,7 @@ mod tests {
         let names = all[0].1.cells().map(|(name, _)| name);
         let mut page = format!(
             "What each target can do with its default options, on a cluster of a suitable size. [Versions and \
-             settings](../guides/versions.md)\nand [Running servers](../guides/servers.md) explain the columns. `schism list targets \
+             settings](versions.md)\nand [Logins, TLS and URLs](servers.md) explain the columns. `schism list targets \
              NAME` shows the same.\n\n| target | {} |\n|---|{}\n",
             names.join(" | "),
             "---|".repeat(names.len())
