@@ -125,8 +125,8 @@ pub(super) async fn recover(
         failure = failure.filter(|_| e.exit != Exit::Bug).or(Some(e));
     }
     if whereabouts::is_in_question(&stage.config) && !unhealed {
-        let watch = watch.clone();
-        blocking(move || whereabouts::after_faults(&watch)).await;
+        let (watch, source) = (watch.clone(), stage.config.source);
+        blocking(move || whereabouts::after_faults(&watch, source)).await;
     }
     let last = watch.clone();
     blocking(move || last.count_all_dead()).await;

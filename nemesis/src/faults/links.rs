@@ -35,13 +35,13 @@ impl Links {
     }
 
     /// Cuts off the first `left` nodes from all others.
-    pub(super) fn split(size: usize, left: usize) -> Self {
+    pub(crate) fn split(size: usize, left: usize) -> Self {
         Self::keeping(size, |a, b| (a < left) == (b < left))
     }
 
     /// Cuts all links between two groups: the nodes before the middle node, and the nodes after it. The middle node keeps all its
     /// links.
-    pub(super) fn bridge(size: usize) -> Self {
+    pub(crate) fn bridge(size: usize) -> Self {
         let middle = size / 2;
         Self::keeping(size, |a, b| {
             a == middle || b == middle || (a < middle) == (b < middle)
@@ -50,7 +50,7 @@ impl Links {
 
     /// Cuts the links from the other nodes to the first `left` nodes. If `mute` is true, cuts the links in the opposite
     /// direction instead.
-    pub(super) fn one_way(size: usize, left: usize, mute: bool) -> Self {
+    pub(crate) fn one_way(size: usize, left: usize, mute: bool) -> Self {
         Self::keeping(size, |from, to| {
             let (from, to) = if mute { (to, from) } else { (from, to) };
             !(from >= left && to < left)
@@ -59,7 +59,7 @@ impl Links {
 
     /// Cuts links so that every node can reach a majority, but no two nodes can reach the same majority. Returns `None` for
     /// fewer than four nodes, because no link would be cut.
-    pub(super) fn ring(size: usize) -> Option<Self> {
+    pub(crate) fn ring(size: usize) -> Option<Self> {
         if size < 4 {
             return None;
         }
@@ -79,7 +79,7 @@ impl Links {
     }
 
     /// Returns the cut links, in order.
-    pub(super) fn cut(&self) -> impl Iterator<Item = (usize, usize)> {
+    pub(crate) fn cut(&self) -> impl Iterator<Item = (usize, usize)> {
         self.cut.iter().copied()
     }
 

@@ -55,13 +55,21 @@ pub(super) fn begin(cluster: &Cluster, system: &dyn System) -> Result<(), Error>
 }
 
 /// Records where the data is, if a disk was struck.
-pub(super) fn after_faults(watch: &Watch) {
+pub(super) fn after_faults(watch: &Watch, source: NodeSource) {
     let is_spared = Record::read(watch.dir.path()).is_ok_and(|record| {
         let mut verified = record.faults.iter().filter(|it| it.took_effect());
         verified.all(|fault| OF_DISKS.iter().all(|kind| kind.word() != fault.kind))
     });
     if !is_spared {
-        record(watch, watch.cluster.members());
+        record(watch, keepers(&watch.cluster, source));
+    }
+}
+
+/// Returns the nodes that may have the system's data. A role without clients may, but not the companions of a Compose file.
+fn keepers(cluster: &Cluster, source: NodeSource) -> &[Node] {
+    match source {
+        NodeSource::Composed => cluster.members(),
+        _ => cluster.nodes(),
     }
 }
 

@@ -156,6 +156,8 @@ impl Swarm {
                 _ if first.contains(&kind) => 1.0,
                 _ if RARE.iter().any(|it| it.0 == kind) && !is_tour => 0.1,
                 _ if RARE.iter().any(|it| it.0 == kind) => 0.0,
+                // These take long, and the tour has no use for them.
+                Kind::RollingRestart | Kind::CrashLoop | Kind::Packets => 0.3 * f64::from(!is_tour),
                 _ if is_tour => 1.0,
                 _ if !has_episodes => 0.4,
                 // Without these, few tactics would be left.
@@ -188,14 +190,19 @@ impl Swarm {
             )
             .unwrap_or_default();
         // A system that restarts slowly needs longer rests, or it would never serve.
-        let every = every
-            + self
-                .target
-                .software()
-                .map_or(0, |it| it.restarts_within.as_secs().saturating_sub(3));
+        let restart = self
+            .target
+            .software()
+            .map_or(0, |it| it.restarts_within.as_secs());
+        let every = every + restart.saturating_sub(3);
         let mut faults = Map::new();
         for kind in kinds {
             let mut fault = match kind {
+                Kind::Upgrade if has_episodes => json!({ "gap": format!("{}s", restart.max(3)) }),
+                // An episode may well restart a node before the last one serves.
+                Kind::RollingRestart if has_episodes => {
+                    json!({ "gap": format!("{}s", (restart / 3).max(1)) })
+                }
                 _ if has_episodes || self.memory.is_some() && self.is_free("schedule") => json!({}),
                 // These take several steps, each of which needs time.
                 Kind::Upgrade | Kind::Membership | Kind::RollingRestart | Kind::CrashLoop => {

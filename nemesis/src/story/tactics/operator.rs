@@ -89,6 +89,9 @@ impl Tactician {
             format!("hold {node}"),
             format!("hold all; kill {node}; start; reset {node}"),
             format!("pause {node}"),
+            // It still hears the answers to what it got out.
+            format!("hold {node} to all; wait 0.05T; release 3 {node} to all; wait 0.05T"),
+            format!("hold {node} to all; wait 0.05T; release 8 {node} to all; wait 0.05T"),
         ]);
         self.say(&format!("steady; flood all; wait 0.3T; {strike}"));
         for other in self.but(&node, 3).split('+') {

@@ -1,7 +1,7 @@
 //! The tactics that need neither an election nor an operator.
 
 use super::Tactician;
-use crate::Kind;
+use crate::{Kind, faults::Links};
 
 impl Tactician {
     /// Returns whether a fault may strike any nodes. The others come only where a tactic names them.
@@ -9,11 +9,44 @@ impl Tactician {
         kind != Kind::Upgrade && (kind != Kind::LoseUnsynced || !self.options.one_power_loss)
     }
 
+    /// Cuts the links of the group into a shape. A switch does that at once, and needs no probes.
+    pub(super) fn partition(&mut self, shape: &str) {
+        let (order, size) = (self.but("", usize::MAX), self.names.len());
+        let (order, few) = (Vec::from_iter(order.split('+')), ((size - 1) / 2).max(1));
+        let links = match shape {
+            "bridge" => Some(Links::bridge(size)),
+            "ring" => Links::ring(size),
+            "one-way" => Some(Links::one_way(size, few, self.pick(&[true, false]))),
+            "halves" => Some(Links::split(size, size / 2)),
+            "minority" => Some(Links::split(size, few)),
+            _ => None,
+        };
+        match links {
+            _ if !self.means.has_switch => self.say(&format!("inject partition {shape}")),
+            None => self.say(&format!("cut {}", order[0])),
+            Some(links) => {
+                for from in 0..size {
+                    let deaf =
+                        Vec::from_iter(links.cut().filter(|it| it.0 == from).map(|it| order[it.1]));
+                    if !deaf.is_empty() {
+                        self.say(&format!("cut {} to {}", order[from], deaf.join("+")));
+                    }
+                }
+            }
+        }
+    }
+
     pub(super) fn random(&mut self) {
         let mut kinds = self.means.kinds.clone();
         kinds.retain(|it| self.is_free(*it));
-        let mut drawn = Vec::new();
+        let (mut drawn, shapes) = (Vec::new(), self.shapes());
         self.say("steady; wait 0.2T");
+        // Of all faults, these have the most forms.
+        if !shapes.is_empty() && self.pick(&[true, false]) {
+            let shape = self.pick(&shapes);
+            self.partition(shape);
+            self.say("wait 1.5T");
+        }
         for _ in 0..self.pick(&[1, 2, 2, 3]).min(kinds.len()) {
             let (kind, time) = (self.pick(&kinds), self.pick(&[0.3, 1.5, 1.5, 3.0]));
             if !drawn.contains(&kind) {

@@ -42,6 +42,14 @@ impl Stop {
 }
 
 impl Tactician {
+    /// Returns the shapes of partition that the present group can have.
+    pub(super) fn shapes(&self) -> Vec<&'static str> {
+        let possible = SHAPES
+            .iter()
+            .filter(|it| self.lacks(Want::Peers(it.1)).is_none());
+        possible.map(|it| it.0).collect()
+    }
+
     /// Returns the whole tour of this cluster.
     fn whole_tour(&self) -> Vec<Stop> {
         let mut aims = Vec::new();
@@ -59,16 +67,14 @@ impl Tactician {
         }
         aims.push(ALL.to_owned());
         let at = |kind, aim: &str| Stop::Fault(kind, Some(aim.to_owned()));
-        let has_peers = |least| self.lacks(Want::Peers(least)).is_none();
-        let mut all = Vec::from_iter(has_peers(2).then_some(Stop::Leaders));
+        let mut all = Vec::from_iter(
+            self.lacks(Want::Peers(2))
+                .is_none()
+                .then_some(Stop::Leaders),
+        );
         all.extend(aims.iter().map(|it| at(Kind::Kill, it)));
         all.extend(self.operations().into_iter().map(Stop::Work));
-        all.extend(
-            SHAPES
-                .iter()
-                .filter(|it| has_peers(it.1))
-                .map(|it| at(Kind::Partition, it.0)),
-        );
+        all.extend(self.shapes().into_iter().map(|it| at(Kind::Partition, it)));
         all.extend(aims.iter().map(|it| at(Kind::Pause, it)));
         all.push(Stop::Fault(Kind::Upgrade, None));
         all.retain(|it| !matches!(it, Stop::Fault(kind, _) if !self.has(*kind)));
@@ -108,6 +114,11 @@ impl Tactician {
                 self.say(&format!("cut {aim}; wait 2T; wait 1s; heal; wait 0.5T"));
             }
             Stop::Fault(Kind::Upgrade, _) => self.routine(leader),
+            Stop::Fault(Kind::Partition, Some(shape)) => {
+                self.partition(shape);
+                // TCP would take as long again to notice that the links are back.
+                self.say("wait 1.5T; wait 500ms; end; reset all");
+            }
             Stop::Fault(kind, aim) => {
                 let time = if *kind == Kind::Kill { 0.3 } else { 1.3 };
                 let aim = aim.as_deref().unwrap_or_default();

@@ -176,6 +176,7 @@ async fn relay(
     let mut pieces = 0;
     // Whether this connection has lost data. If so, it is unusable, and is reset at the next change of mode.
     let mut spoiled = false;
+    let mut is_heard = true;
     let mut last = *mode.borrow_and_update();
     loop {
         let read = tokio::select! {
@@ -184,7 +185,7 @@ async fn relay(
                 Err(_) => return reset(&client),
             },
             read = client.read(&mut asked) => Some((true, read)),
-            read = node.read(&mut said) => Some((false, read)),
+            read = node.read(&mut said), if is_heard => Some((false, read)),
         };
         // Fetch the mode again: `select!` may have returned data before it noticed a change of mode, and the new mode must apply to
         // that data.
@@ -198,7 +199,14 @@ async fn relay(
         let Some((is_request, read)) = read else {
             continue;
         };
-        let Ok(n @ 1..) = read else { return };
+        let Ok(n @ 1..) = read else {
+            // A silent connection also loses its end, which a server of HTTP/1.0 sends after each answer.
+            if spoiled && !is_request {
+                is_heard = false;
+                continue;
+            }
+            return;
+        };
         let end = match now {
             Mode::LoseRequests { end } if is_request => Some(end),
             Mode::LoseAnswers { after, end } if !is_request && pieces >= after => Some(end),
