@@ -1,7 +1,7 @@
 # A single server is killed between the two metadata files of a stream.
 target: nats
 cluster: { lab: 1 }
-workload: set
+workload: set-full
 run: { time: 4s, settle: 2s }
 schedule:
   script:
