@@ -90,7 +90,7 @@ impl Swarm {
             self.has_episodes() && !(self.is_free("faults") && draft.kinds.is_empty());
         // The last episode goes on beyond the time.
         let longest = match has_episodes {
-            true => (now.left * 3 / 4).min(now.longest * 5 / 2),
+            true => (now.left / 4 * 3).min(now.longest * 5 / 2),
             false => now.longest.min(TIME.max(now.overhead * 2) / 2),
         };
         let time = (now.overhead * 3).clamp(TIME, TIME * 4).min(longest);
@@ -247,14 +247,13 @@ impl Swarm {
         let recovery = draft.abilities.recovers_within;
         let stated =
             Some(recovery).filter(|it| !it.is_zero() && self.target.kind == TargetKind::Adapter);
-        let tour = Vec::from_iter(
-            draft
-                .now
-                .tour
-                .iter()
-                .cloned()
-                .chain(first.iter().map(Kind::to_string)),
-        );
+        // Other options may bring other chores.
+        let has = |stop: &&String| {
+            let chore = stop.strip_prefix(Kind::Maintenance.word()).map(str::trim);
+            chore.is_none_or(|it| draft.abilities.chores.contains(it))
+        };
+        let tour = draft.now.tour.iter().filter(has).cloned();
+        let tour = Vec::from_iter(tour.chain(first.iter().map(Kind::to_string)));
         let mut walk = json!({
             "tactics": ["all"], "tour": tour, "one_power_loss": draft.setup.one_power_loss,
             "majority": draft.promises(Progress::Majority), "partial": draft.promises(Progress::Partial),

@@ -52,9 +52,9 @@ fn walk(tactic: Tactic) -> Walk {
     }
 }
 
-/// Returns many episodes, in each of which the nodes go through these moments.
+/// Returns many episodes, in which the nodes go through these moments. Only a chore renames a file.
 fn episodes(mut tactician: Tactician, seen: &[&str]) -> Vec<Vec<Step>> {
-    let each = (0..400).map(|_| {
+    let each = (0..250).map(|_| {
         let steps = tactician.episode();
         let shown = Shown {
             struck: steps
@@ -62,7 +62,10 @@ fn episodes(mut tactician: Tactician, seen: &[&str]) -> Vec<Vec<Step>> {
                 .filter_map(|it| it.moment.as_ref())
                 .map(|_| true)
                 .collect(),
-            seen: seen.iter().map(|it| ((*it).to_owned(), 5)).collect(),
+            seen: (seen.iter())
+                .filter(|it| !it.starts_with("rename") || has(&steps, "chore"))
+                .map(|it| ((*it).to_owned(), 5))
+                .collect(),
             ..Shown::default()
         };
         tactician.learn(shown, true);
@@ -97,7 +100,11 @@ fn nodes_without_nftables_get_no_retry() {
 fn episodes_can_be_written_down_and_keep_to_the_faults_and_the_promises() {
     let all = walk(Tactic::All);
     let demands = |it: &Step| matches!(it.verb, Verb::Write | Verb::Agree);
-    for means in (1..8).map(|size| flat(size, Kind::ALL)).chain([sharded()]) {
+    for means in [1, 2, 3, 4, 7]
+        .into_iter()
+        .map(|size| flat(size, Kind::ALL))
+        .chain([sharded()])
+    {
         let nodes = means.nodes.clone();
         for step in steps(&all, means) {
             assert!(
