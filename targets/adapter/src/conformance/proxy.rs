@@ -254,7 +254,7 @@ fn reset(client: &TcpStream) {
 mod tests {
     use super::*;
 
-    /// Starts a server that sends each byte back.
+    /// Starts a server that sends each byte back, and closes the connection after a zero.
     async fn echo() -> Address {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let port = listener.local_addr().unwrap().port();
@@ -264,6 +264,9 @@ mod tests {
                     let mut byte = [0];
                     while stream.read_exact(&mut byte).await.is_ok() {
                         stream.write_all(&byte).await.unwrap();
+                        if byte == [0] {
+                            break;
+                        }
                     }
                 });
             }
@@ -316,6 +319,9 @@ mod tests {
             proxy.set(Mode::Pass);
             let mut stream = connect().await.unwrap();
             assert_eq!(ask(&mut stream, 6).await.unwrap(), 6);
+            proxy.set(Mode::LoseAnswers { after: 0, end });
+            assert_eq!(kind(ask(&mut stream, 0).await), seen);
+            proxy.set(Mode::Pass);
         }
         proxy.set(Mode::Down);
         assert_eq!(
