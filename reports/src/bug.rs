@@ -209,6 +209,7 @@ fn losses(report: &Report, facts: &Facts, view: &FindingView) -> String {
         false if failures.is_empty() && facts.is_state => {
             format!("\n## What the kill left\n\n{out}")
         }
+        false if failures.is_empty() => format!("\n## The nodes' data\n\n{out}"),
         false => format!("\n## What the power failure took\n\n{}\n", out.trim_end()),
     }
 }

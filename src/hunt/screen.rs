@@ -71,7 +71,7 @@ impl Screen {
             let mut beat = beat.lock().unwrap_or_else(PoisonError::into_inner);
             if beat.elapsed() >= HEARTBEAT {
                 *beat = Instant::now();
-                self.note(lines().first().map_or("", String::as_str));
+                self.note(&inert(&lines().join(""), 500));
             }
         }
     }

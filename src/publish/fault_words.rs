@@ -23,7 +23,14 @@ pub(super) fn of_step(told: &Told) -> String {
     }
 }
 
-fn order(Told { step, calls, .. }: &Told) -> String {
+fn order(
+    Told {
+        step,
+        calls,
+        leader,
+        ..
+    }: &Told,
+) -> String {
     let role = step
         .role
         .filter(|it| *it != Role::There)
@@ -62,6 +69,7 @@ fn order(Told { step, calls, .. }: &Told) -> String {
             format!("Send writes to {node} until one succeeds.")
         }
         Verb::Heal if step.others.is_some() => format!("Let the packets {links} through again."),
+        Verb::Episode(_) if leader.is_none() => "Begin with a healthy cluster.".to_owned(),
         Verb::Episode(_) => format!("Find the leader. Here, it is {node}."),
         Verb::Settle => {
             "End all faults, wait until a write succeeds, and read on each node.".to_owned()

@@ -1,6 +1,6 @@
 //! Records how a server was started: its command line and its configuration files. Bug reports quote them.
 
-use std::{path::Path, sync::LazyLock};
+use std::{collections::BTreeSet, path::Path, sync::LazyLock};
 
 use control::{Cluster, Command, RemoteExt, System};
 use files::secrets;
@@ -22,20 +22,26 @@ for file; do
 done
 "#;
 
-/// Records the settings of the first node. A bug report can do without them, so errors are ignored.
+/// Records the settings of the first node, and of the first of each other role. A bug report can do without them, so errors are ignored.
 pub(crate) fn collect(cluster: &Cluster, system: &dyn System, dir: &RunDir) {
-    let Some(node) = cluster.nodes().first() else {
-        return;
-    };
-    let pid_file = system.processes().and_then(|it| it.pid_file(node));
-    let files = system.data_files().map(|it| it.configuration(node));
-    let args = [pid_file.unwrap_or_default()]
-        .into_iter()
-        .chain(files.unwrap_or_default());
-    let show = Command::script(SHOW, args).root().idempotent();
-    if let Ok(shown) = cluster.remote(&node.name).run(&show) {
-        let _ = dir.write_text(FILE, &without_secrets(&shown.text()));
+    let (mut roles, mut text) = (BTreeSet::new(), String::new());
+    for node in cluster.nodes() {
+        let role = cluster.layout().group_of(&node.name).map(|it| &it.role);
+        if !roles.insert(role) {
+            continue;
+        }
+        let pid_file = system.processes().and_then(|it| it.pid_file(node));
+        let files = system.data_files().map(|it| it.configuration(node));
+        let args = [pid_file.unwrap_or_default()]
+            .into_iter()
+            .chain(files.unwrap_or_default());
+        let show = Command::script(SHOW, args).root().idempotent();
+        if let Ok(shown) = cluster.remote(&node.name).run(&show) {
+            text.extend((roles.len() > 1).then(|| format!("\n\n# The same of {}\n", node.name)));
+            text += &without_secrets(&shown.text());
+        }
     }
+    let _ = dir.write_text(FILE, &text);
 }
 
 /// Returns what was recorded.

@@ -278,7 +278,21 @@ impl Tactician {
 
     /// Returns how often a tactic comes in a round on this system.
     fn times(&self, (tactic, _, usual, _): &Row) -> usize {
+        // Peers that elect a leader among themselves go wrong mostly by what arrives when.
+        let elects = self.lacks(Election).is_none() && self.means.groups.len() == 1;
         let factor = match tactic {
+            Tactic::Chain
+            | Tactic::Late
+            | Tactic::Strand
+            | Tactic::Partial
+            | Tactic::Sent
+            | Tactic::Clock
+            | Tactic::Stall
+            | Tactic::Moment
+                if elects =>
+            {
+                2
+            }
             Tactic::Commits if self.has_several_leaders => 12,
             Tactic::Routine if self.has(Kind::Upgrade) => 6,
             Tactic::Plain if self.must_crash => 4,

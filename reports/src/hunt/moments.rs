@@ -79,7 +79,7 @@ impl Moments {
         );
         match each.is_empty() {
             true => "no moments seen".to_owned(),
-            false => format!("struck at {}", each.join(" and ")),
+            false => format!("live faults struck at {}", each.join(" and ")),
         }
     }
 

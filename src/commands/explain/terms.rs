@@ -97,6 +97,10 @@ pub(super) const TERMS: &[(&str, &str)] = &[
         "something that the nemesis does to the system on purpose, such as a partition or a kill; `schism list faults` shows all",
     ),
     (
+        "file operation",
+        "one change that a server makes to its data directory, such as a write, a sync or a rename",
+    ),
+    (
         "final reads",
         "reads of all data on every node, after all faults are healed",
     ),
@@ -276,6 +280,10 @@ pub(super) const TERMS: &[(&str, &str)] = &[
     (
         "strike",
         "a verified fault in a hunt or a search, whether it was aimed at a moment or not",
+    ),
+    (
+        "struck",
+        "said of a moment at which a live fault was aimed and has hit; crash states are counted apart",
     ),
     (
         "sweep",

@@ -404,9 +404,9 @@ impl Inquiry<'_> {
                 if is_whole {
                     "with the whole write lost"
                 } else if fails {
-                    "with other losses given back"
+                    "without the other losses"
                 } else {
-                    "with these losses given back"
+                    "without these losses"
                 }
             })? {
                 self.task = task;

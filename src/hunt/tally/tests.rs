@@ -377,7 +377,11 @@ fn a_tour_goes_on_after_a_finding_and_counts_only_if_it_was_judged() {
     plan.is_tour = true;
     let covered = |tally: &Tally| tally.record.hunt.covered.clone().unwrap();
     for (mut outcome, left, due) in [
-        (failure("lost-write", None), "kill@all pause@all", "kill@all pause@all"),
+        (
+            failure("lost-write", None),
+            "kill@all pause@all",
+            "kill@all pause@all",
+        ),
         (run(Ending::Unknown, 500, 1), "", "kill@all pause@all"),
         (run(Ending::Pass, 500, 1), "", ""),
     ] {
@@ -399,24 +403,51 @@ fn one_witness_is_blamed_but_damage_that_all_see_is_traced_by_the_mixes() {
         let (mut plan, mut outcome) = (Plan::example(3, false), failure("lost-write", None));
         plan.workloads = mix.to_vec();
         outcome.symptoms[0].workloads = witnesses.iter().map(ToString::to_string).collect();
-        let outcome = if witnesses.is_empty() { run(Ending::Pass, 500, 1) } else { outcome };
+        let outcome = if witnesses.is_empty() {
+            run(Ending::Pass, 500, 1)
+        } else {
+            outcome
+        };
         tally.add(&plan, 0.0, &outcome, Vec::new());
         let known = tally.known();
-        (Vec::from_iter(known.workloads).join(" "), Vec::from_iter(known.suspects))
+        (
+            Vec::from_iter(known.workloads).join(" "),
+            Vec::from_iter(known.suspects),
+        )
     };
     after(&["bank", "lock", "queue"], &["bank", "lock"]);
-    assert_eq!(after(&["bank", "lock"], &[]), (String::new(), vec![("queue", 1)]));
+    assert_eq!(
+        after(&["bank", "lock"], &[]),
+        (String::new(), vec![("queue", 1)])
+    );
     assert_eq!(after(&["bank", "lock"], &["lock"]).0, "lock");
 }
 
 #[test]
 fn the_next_release_keeps_the_moments_but_not_the_exhausted_crash_states() {
     let mut earlier = tally(Ordeal::Strike, 3).record;
-    earlier.moments.moments.insert("sync wal".to_owned(), Default::default());
-    earlier.hunt.covered.as_mut().unwrap().exhausted.insert("bank".to_owned());
+    earlier
+        .moments
+        .moments
+        .insert("sync wal".to_owned(), Default::default());
+    earlier
+        .hunt
+        .covered
+        .as_mut()
+        .unwrap()
+        .exhausted
+        .insert("bank".to_owned());
     for (release, exhausted) in [("", 1), ("2.0", 0)] {
         let record = Record::new(Hunt::default(), release.to_owned());
-        let next = Tally::new(record, generator::Seed(1), std::slice::from_ref(&earlier), Default::default());
-        assert_eq!((next.memory.moments.len(), next.exhausted.len()), (1, exhausted));
+        let next = Tally::new(
+            record,
+            generator::Seed(1),
+            std::slice::from_ref(&earlier),
+            Default::default(),
+        );
+        assert_eq!(
+            (next.memory.moments.len(), next.exhausted.len()),
+            (1, exhausted)
+        );
     }
 }

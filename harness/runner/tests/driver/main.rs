@@ -280,9 +280,16 @@ fn only_every_other_client_of_a_node_is_impatient() {
         let mut rig = Rig::new(8, &[Manner::Slow(3 * SECOND), Manner::Slow(3 * SECOND)]);
         rig.driver.make_impatient(2 * SECOND);
         rig.writes(8).await;
-        let mut ends = Vec::from_iter(rig.spans().iter().map(|it| (it.process.0, class(it) == "ok")));
+        let mut ends = Vec::from_iter(
+            rig.spans()
+                .iter()
+                .map(|it| (it.process.0, class(it) == "ok")),
+        );
         ends.sort_unstable();
-        assert_eq!(Vec::from_iter(ends.iter().map(|it| it.1)), [false, false, true, true].repeat(2));
+        assert_eq!(
+            Vec::from_iter(ends.iter().map(|it| it.1)),
+            [false, false, true, true].repeat(2)
+        );
     });
 }
 
