@@ -131,6 +131,23 @@ fn a_hunt_that_is_stopped_does_not_pass_and_says_what_it_covered() {
 }
 
 #[test]
+#[ignore = "long"]
+fn a_hunt_begins_with_its_tour_and_says_if_the_budget_ends_first() {
+    for (flags, is_done) in [("--budget 3s", false), ("--faults kill --budget 25s", true)] {
+        let shell = Shell::new();
+        let line = format!(
+            "hunt embedded --workload register+bank --rate 50/s --jobs 1 --tries 0 {flags}"
+        );
+        let ended = shell.schism(&Vec::from_iter(line.split(' ')));
+        let hunt = shell.hunted();
+        let covered = &hunt["covered"];
+        assert_eq!(covered["tour"] == serde_json::json!([]), is_done, "{hunt}");
+        assert_eq!(covered["tour_ran_out"] == true, !is_done, "{hunt}");
+        assert_eq!(ended.err.contains("before the tour did"), !is_done);
+    }
+}
+
+#[test]
 fn what_a_hunt_cannot_do_is_refused_before_any_cluster() {
     let shell = Shell::new();
     shell.write("cases.yaml", "cases: [{ faults: kill }]\n");

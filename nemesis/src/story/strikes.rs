@@ -290,10 +290,9 @@ impl<W: ?Sized> Director<'_, W> {
             self.is_closed.fetch_or((self.is_over)(), Ordering::Relaxed);
             std::thread::sleep(BEAT);
         }
-        let results = works.into_iter().map(|it| it.1.join());
-        results
-            .map(|it| it.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
-            .collect()
+        let ends = works.into_iter().map(|it| it.1.join());
+        let ends = ends.map(|it| it.unwrap_or_else(|panic| std::panic::resume_unwind(panic)));
+        Vec::from_iter(ends).into_iter().collect()
     }
 
     /// Adds those of the nodes that were removed, one after the other.

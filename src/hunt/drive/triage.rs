@@ -176,6 +176,10 @@ impl Drive<'_> {
         let (mut state, now) = (self.state(), self.began.elapsed());
         let mut waiting = std::mem::take(&mut state.waiting);
         let record = &state.tally.record;
+        // Without time for a try, a bug that has its files would only be checked again.
+        let is_late =
+            now + state.tally.overhead >= self.terms.budget + self.terms.budget / EXAMINING;
+        waiting.retain(|it| !is_late || record.bug(&it.bug).is_some_and(|it| it.recipe.is_none()));
         waiting.retain(|task| {
             record
                 .bug(&task.bug)
