@@ -154,7 +154,10 @@ fn what_a_hunt_cannot_do_is_refused_before_any_cluster() {
     for (args, why) in [
         (&["cases.yaml"][..], "draws its own"),
         (&["embedded", "--repeat", "2"], "belongs to `schism run`"),
-        (&["embedded", "--replication"], "needs --lab 3"),
+        (
+            &["embedded", "--replication", "--faults", "kill"],
+            "chooses the faults",
+        ),
         (&["embedded", "--shard", "3/2"], "expected I/N"),
         (&["embedded", "--workload", "job"], "does not serve"),
     ] {

@@ -251,8 +251,8 @@ fn what_a_known_bug_needs_leaves_most_mixes_and_a_doubted_workload_has_no_doubte
                     .0
                     .iter()
                     .any(|it| json!(it.fault).to_string().contains("defragment")),
-                has("lock") && has("counter"),
-                has("bank"),
+                has("lock") && has("election"),
+                has("predicates"),
             ];
             counts
                 .iter_mut()
@@ -266,7 +266,7 @@ fn what_a_known_bug_needs_leaves_most_mixes_and_a_doubted_workload_has_no_doubte
         workloads: ["watch".to_owned()].into(),
         faults: [Kind::Disk].into(),
         chores: ["defragment".to_owned()].into(),
-        doubts: [("lock", 1), ("counter", 1), ("bank", 3)].into(),
+        doubts: [("lock", 1), ("election", 1), ("predicates", 3)].into(),
         ..Known::default()
     });
     assert!(
