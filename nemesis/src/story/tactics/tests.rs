@@ -165,7 +165,8 @@ fn episodes_can_be_written_down_and_keep_to_the_faults_and_the_promises() {
 
 #[test]
 fn every_kind_of_fault_and_every_tactic_comes() {
-    let all = steps(&walk(Tactic::All), flat(5, Kind::ALL));
+    let each = [Tactic::All, Tactic::Random].map(|it| steps(&walk(it), flat(5, Kind::ALL)));
+    let all = each.concat();
     assert_eq!(
         Vec::from_iter(BTreeSet::from_iter(
             all.iter().filter_map(|it| it.verb.kind())
