@@ -111,7 +111,7 @@ mod tests {
         ]);
         assert_eq!(
             moments.words(),
-            "struck at 1 of 2 file operations and 1 of 1 log line"
+            "live faults struck at 1 of 2 file operations and 1 of 1 log line"
         );
         assert_eq!(moments.spared(), "1 of 2 file operations");
     }
