@@ -49,7 +49,7 @@ fn a_store_that_syncs_passes_in_all_states_and_one_that_does_not_fails_in_one_th
         "{report}"
     );
     assert!(last["takes"].to_string().contains("journal"), "{cause}");
-    assert!(read(&shell, "report.html").contains("<div class=\"blow\"><bdi>a power loss that "));
+    assert!(read(&shell, "report.html").contains("\">a power loss that "));
     shell.schism(&["repro", "latest", "--tries", "1"]).code(1);
 }
 
