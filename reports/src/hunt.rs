@@ -274,9 +274,10 @@ impl Hunt {
             0 if !self.lacks().is_empty() => ", but too little was tested",
             _ => "",
         };
-        let tour = match self.covered.iter().any(|it| it.tour_ran_out) {
-            true => "; the budget ended before the tour did",
-            false => "",
+        let tour = match &self.covered {
+            Some(it) if it.tour_ran_out => "; the budget ended before the tour did",
+            Some(it) if it.tour_given_up => "; the tour was given up",
+            _ => "",
         };
         inert(&format!("{}{until}{tour}", found.trim()), PROSE)
     }

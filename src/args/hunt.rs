@@ -65,7 +65,7 @@ pub(crate) struct HuntArgs {
     /// Inject all faults at random times, and none at file operations or log lines.
     #[arg(long, help_heading = "Search")]
     pub(crate) blind: bool,
-    /// Spend all the time on live faults in clusters of several nodes. Needs --lab 3 or more.
+    /// Spend all the time on live faults in clusters of several nodes. Needs three or more.
     #[arg(long, conflicts_with = "blind", help_heading = "Search")]
     pub(crate) replication: bool,
 }

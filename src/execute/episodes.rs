@@ -100,8 +100,10 @@ enum Lack {
     Read(usize),
     /// This node stays behind.
     Data(usize),
-    /// A node has crashed or differs, which the end of the run judges.
+    /// A node has crashed, or does not serve. The end of the run judges this and the next.
     Health,
+    /// Nodes have different data at one position.
+    Equality,
 }
 
 impl<'a> Scene<'a> {
@@ -292,12 +294,11 @@ impl<'a> Scene<'a> {
     fn settles(&self) -> bool {
         let (stage, all) = (self.stage, self.director.running());
         let revive = || stage.injector.revive_all(&|| stage.enough.is_stopped());
-        if !self.writes(&all, GLANCE) && revive().is_none() {
-            return false;
-        }
-        let has_all_read = || !self.all_read || self.unread(&all, GLANCE).is_none();
-        if !has_all_read() && revive().is_none() {
-            return false;
+        match self.lack(&all, true, GLANCE) {
+            None => return true,
+            Some(Lack::Equality) => return false,
+            Some(_) if revive().is_none() => return false,
+            Some(_) => {}
         }
         match self.lack(&all, true, stage.settle) {
             None => true,
@@ -386,13 +387,19 @@ impl<'a> Scene<'a> {
         !(is_gone || is_whole && watch.differs(&stage.enough))
     }
 
-    /// Makes an audit. The further workloads rest meanwhile, or the nodes would never meet at one position.
+    /// Lets the further workloads rest during `work`. Amid their calls, the nodes would never meet at one position.
+    fn at_rest<T>(&self, work: impl FnOnce() -> T) -> T {
+        let has_rested = self.stage.further_rest.swap(true, Ordering::Relaxed);
+        let done = work();
+        self.stage.further_rest.store(has_rested, Ordering::Relaxed);
+        done
+    }
+
     fn audit(&self) -> bool {
-        self.stage.further_rest.store(true, Ordering::Relaxed);
-        let audit = self
-            .clients
-            .alone(|stage, clients| Box::pin(super::audit::audit(stage, clients)));
-        self.stage.further_rest.store(false, Ordering::Relaxed);
+        let audit = self.at_rest(|| {
+            self.clients
+                .alone(|stage, clients| Box::pin(super::audit::audit(stage, clients)))
+        });
         if let Some(why) = health::missed_by(audit.as_slice()) {
             self.director.progress().miss(why);
         }
@@ -525,11 +532,7 @@ impl<'a> Scene<'a> {
         {
             return Some(Lack::Health);
         }
-        // Amid the calls of further workloads, the nodes would never meet at one position.
-        let has_rested = self.stage.further_rest.swap(true, Ordering::Relaxed);
-        let lack = self.lack_of_data(nodes, began, within);
-        self.stage.further_rest.store(has_rested, Ordering::Relaxed);
-        lack
+        self.at_rest(|| self.lack_of_data(nodes, began, within))
     }
 
     /// Waits for the digests of these nodes, until `within` after the time at which the wait for the cluster `began`.
@@ -547,7 +550,7 @@ impl<'a> Scene<'a> {
                 Err(_) => return None,
             };
             if !health::differing(&digests).is_empty() && watch.differs(&self.stage.enough) {
-                return Some(Lack::Health);
+                return Some(Lack::Equality);
             }
             // A copy is behind only as long as it has not moved, and most others are at one position.
             let first: &Vec<_> = first.get_or_insert_with(|| digests.clone());
@@ -586,7 +589,7 @@ impl<'a> Scene<'a> {
         } = self.stage;
         match self.lack(nodes, agree, *settle) {
             None => return true,
-            Some(Lack::Health) => return false,
+            Some(Lack::Health | Lack::Equality) => return false,
             Some(_) => {}
         }
         let (waits, all) = (Waits::begin(watch), watch.cluster.nodes());
@@ -594,7 +597,7 @@ impl<'a> Scene<'a> {
         match self.lack(nodes, agree, *settle * (PATIENCE - 1)) {
             None => return true,
             Some(_) if enough.is_stopped() => return false,
-            Some(Lack::Health) => return false,
+            Some(Lack::Health | Lack::Equality) => return false,
             Some(Lack::Write) => {}
             Some(Lack::Read(node) | Lack::Data(node)) => {
                 stalled.behind = Some(all[node].name.clone())

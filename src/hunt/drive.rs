@@ -179,7 +179,7 @@ impl<'a> Drive<'a> {
         swarm.learn(survey)?;
         if terms.args.replication && !swarm.can_replicate() {
             return Err(Failure::usage(
-                "--replication needs --lab 3 or more, and chooses the faults and the schedule itself",
+                "--replication needs three nodes or more, and chooses the faults and the schedule itself",
             ));
         }
         hunt.system = registry::name_of(&swarm.config.target.adapter);
@@ -385,7 +385,7 @@ impl<'a> Drive<'a> {
             false => tally.crashing.due(elapsed, budget),
         };
         record::write(&self.memory, &json!(tally.memory).to_string())?;
-        let covered = tally.record.hunt.covered.clone().unwrap_or_default();
+        let covered = tally.record.hunt.covered.as_ref();
         let now = Situation {
             version: tally.record.hunt.version.as_deref(),
             avoid: &tally.avoid(),
@@ -406,8 +406,8 @@ impl<'a> Drive<'a> {
             strikes_several,
             needs_several: self.terms.args.replication,
             left: longest,
-            tour: &tally.tour.due(&covered),
-            missing: &tally.tour.missing(&covered),
+            tour: &covered.map(|it| tally.tour.due(it)).unwrap_or_default(),
+            missing: &covered.map(|it| tally.tour.missing(it)).unwrap_or_default(),
         };
         let plan = self.swarm.draw(&mut tally.deck, &now)?;
         tally.tour.begin(&plan);

@@ -53,17 +53,17 @@ impl Tour {
         (plan.first.iter()).for_each(|it| *self.offered.entry(*it).or_default() += 1);
     }
 
-    /// Takes note of a cluster that has ended. Its episodes count if its calls were judged.
+    /// Takes note of a cluster that has ended. Its episodes count if it has a verdict.
     pub(super) fn end(&mut self, plan: &Plan, outcome: &Outcome, covered: &mut Covered) {
         if !plan.is_tour {
             return;
         }
         self.is_running = false;
-        let is_judged =
-            outcome.verdict.has_verdict() || outcome.is_interrupted() && outcome.calls > 0;
+        let is_judged = outcome.verdict.has_verdict();
         match outcome.moments.tour.clone().filter(|_| is_judged) {
             Some(left) if covered.tour.as_ref() != Some(&left) => covered.tour = Some(left),
             _ => self.setbacks += u32::from(!outcome.is_interrupted()),
         }
+        covered.tour_given_up = self.setbacks >= TRIES;
     }
 }

@@ -52,6 +52,10 @@ pub struct Covered {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub tour_ran_out: bool,
+    /// Whether several clusters have failed to get further with it.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub tour_given_up: bool,
     /// What the user has asked for, and what has become of it in all clusters together.
     #[doc(hidden)]
     pub account: Account,
@@ -106,6 +110,7 @@ impl Covered {
                 .is_none_or(|it| theirs.len() < it.len() && theirs != &["all"] || it == &["all"])
         {
             (self.tour, self.tour_ran_out) = (Some(theirs.clone()), other.tour_ran_out);
+            self.tour_given_up = other.tour_given_up;
         }
         self.account.add(&other.account);
         self.warnings.extend(other.warnings.clone());
