@@ -91,6 +91,7 @@ pub(super) struct Scene<'a> {
     must_glance: bool,
     /// What the last writes of a quiet story have shown.
     heard: RefCell<Heard>,
+    last_cut: Option<Instant>,
 }
 
 /// What keeps nodes from agreeing.
@@ -125,6 +126,7 @@ impl<'a> Scene<'a> {
             has_changed: false,
             must_glance: false,
             heard: RefCell::default(),
+            last_cut: None,
         }
     }
 
@@ -163,7 +165,6 @@ impl<'a> Scene<'a> {
             true => &present[..],
             false => nodes,
         };
-        let began = Instant::now();
         match *verb {
             Verb::Look => return self.look(),
             Verb::Audit => return self.audit(),
@@ -203,25 +204,8 @@ impl<'a> Scene<'a> {
                 }
             }
             Verb::Try => _ = self.fails_over(nodes),
-            Verb::Measure => {
-                let hope = self.director.hope(settle);
-                let taken = self
-                    .fails_over(nodes)
-                    .then(|| self.director.time_of_failover(nodes, began, hope));
-                if taken.is_none() {
-                    self.director.progress().miss("no write succeeded");
-                }
-                let names_none = self.stage.watch.system.primaries().is_none();
-                let usual = || {
-                    let began = Instant::now();
-                    self.writes(nodes, time);
-                    began.elapsed()
-                };
-                match taken.filter(|it| names_none && !is_quiet && *it < AT_ONCE + usual() * 3) {
-                    Some(_) => self.director.measured_without_leader(self.hang(nodes)),
-                    None => self.director.measured(taken),
-                }
-            }
+            Verb::Cut | Verb::Hold => self.last_cut = Some(Instant::now()),
+            Verb::Measure => self.measure(nodes),
             Verb::Write | Verb::Agree => {
                 return self.demand(
                     told.at,
@@ -234,6 +218,35 @@ impl<'a> Scene<'a> {
             _ => {}
         }
         true
+    }
+
+    /// Times the failover to these nodes.
+    fn measure(&mut self, nodes: &[usize]) {
+        let (began, hope) = (Instant::now(), self.director.hope(self.stage.settle));
+        // A router may take many times as long to find a new leader as its group to elect one.
+        let is_routed = self.callable(nodes).iter().all(|at| !nodes.contains(at));
+        let elected = (self
+            .last_cut
+            .filter(|_| is_routed && self.director.links().is_some()))
+        .filter(|_| self.director.time_of_failover(nodes, began, hope) >= AT_ONCE)
+        .map(|cut| cut.elapsed());
+        let taken = self
+            .fails_over(nodes)
+            .then(|| elected.unwrap_or_else(|| self.director.time_of_failover(nodes, began, hope)));
+        if taken.is_none() {
+            self.director.progress().miss("no write succeeded");
+        }
+        let may_lack_leader =
+            self.stage.watch.system.primaries().is_none() && !self.director.is_quiet();
+        let usual = || {
+            let began = Instant::now();
+            self.writes(nodes, self.director.failover());
+            began.elapsed()
+        };
+        match taken.filter(|it| may_lack_leader && *it < AT_ONCE + usual() * 3) {
+            Some(_) => self.director.measured_without_leader(self.hang(nodes)),
+            None => self.director.measured(taken),
+        }
     }
 
     /// Keeps up the load that steps have asked for.

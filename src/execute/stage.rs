@@ -234,6 +234,20 @@ impl Stage {
         Played { worked, is_silent }
     }
 
+    /// Awaits `work`, and stops its own token if the run has had enough meanwhile.
+    pub(super) async fn passing_on<T>(&self, own: &StopToken, work: impl Future<Output = T>) -> T {
+        let forward = async {
+            self.enough.stopped().await;
+            own.stop();
+            std::future::pending().await
+        };
+        tokio::select! {
+            biased;
+            never = forward => never,
+            done = work => done,
+        }
+    }
+
     /// Lets the clients work for the planned time.
     pub(super) async fn work(&self, clients: &mut dyn AnyClients) -> Result<Window, Failure> {
         let cap = self.time() + self.config.run.op_timeout.0 + SLACK;

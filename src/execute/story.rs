@@ -124,6 +124,10 @@ fn tell(
     }
     // The end of the run tries again, and reports what stays.
     let _ = scene.director.close();
+    // A late answer may be just what a written story is about.
+    if story.steps().is_none() {
+        clients.halt();
+    }
     scene.director.review(!stage.stop.is_stopped());
     stage.further_rest.store(false, Ordering::Relaxed);
     if let Some(coverage) = scene.director.coverage() {

@@ -133,15 +133,8 @@ pub(super) async fn beside(
         let (stage, over) = (Arc::clone(stage), over.clone());
         tokio::spawn(async move {
             let cap = time + stage.config.run.op_timeout.0 + SLACK;
-            let forward = async {
-                stage.enough.stopped().await;
-                over.stop();
-                std::future::pending().await
-            };
-            let ended = tokio::select! {
-                ended = bug_report::caught_async(clients.work(&over, cap)) => ended,
-                never = forward => never,
-            };
+            let working = bug_report::caught_async(clients.work(&over, cap));
+            let ended = stage.passing_on(&over, working).await;
             let ended = ended.and_then(|it| Ok(it?));
             (clients, ended.inspect_err(|_| stage.enough.stop()))
         })

@@ -391,6 +391,7 @@ impl<'a> Drive<'a> {
             avoid: &tally.avoid(),
             known: &tally.known(),
             overhead: tally.overhead,
+            episode: tally.episode,
             longest: longest.min(self.terms.budget / 4),
             turn: Turn {
                 exhausted: &tally.exhausted,

@@ -111,6 +111,12 @@ impl Screen {
     }
 }
 
+/// Returns the codes of all symptoms of a bug, to follow its sentence.
+fn codes(hunt: &Hunt, bug: &Bug) -> String {
+    let symptoms = hunt.account(bug).into_iter().flat_map(|it| &it.symptoms);
+    symptoms.map(|it| format!(" [{}]", it.0)).collect()
+}
+
 /// Returns the entry of a bug. `runs` is the folder of runs.
 pub(super) fn entry(hunt: &Hunt, bug: &Bug, runs: &Path) -> String {
     let folder = runs.join(&bug.run).display().to_string();
@@ -146,11 +152,14 @@ pub(super) fn entry(hunt: &Hunt, bug: &Bug, runs: &Path) -> String {
                 .iter()
                 .map(|it| format!("    tried   {it}")),
         );
-        lines.extend(
-            hunt.below(bug)
-                .iter()
-                .map(|it| format!("    perhaps the same: {}  {}", it.id, hunt.sentence(it))),
-        );
+        lines.extend(hunt.below(bug).iter().map(|it| {
+            format!(
+                "    perhaps the same: {}  {}{}",
+                it.id,
+                hunt.sentence(it),
+                codes(hunt, it)
+            )
+        }));
         lines.extend(bug.moments.iter().map(|it| format!("    moment  {it}")));
         lines.push(format!("    rate    {}", hunt.rate(bug)));
         lines.extend(

@@ -33,7 +33,7 @@ use crate::{publish::baseline, repeat::outcome::Outcome};
 /// The number of rounds that a setup sits out after it has failed to start.
 const PUT_OFF: u64 = 2;
 /// The seconds of a cluster that count as one draw of its setup. So the weights of setups are shares of the time.
-const DRAW: u64 = 10;
+const DRAW: u64 = 40;
 /// The largest number of conditions of a bug that are all taken for its cause.
 const NEEDS: usize = 4;
 /// The number of runs without a verdict, and of broken runs, that are kept.
@@ -49,6 +49,8 @@ pub(super) struct Tally {
     pub(super) memory: Coverage,
     /// The time that a run usually takes besides its workload.
     pub(super) overhead: Duration,
+    /// The time that an episode took in the last cluster that passed.
+    pub(super) episode: Duration,
     /// The names of the clusters whose crash states were all tried, in this hunt or an earlier one.
     pub(super) exhausted: BTreeSet<String>,
     /// The time that was spent on crash states.
@@ -94,6 +96,7 @@ impl Tally {
             deck: Deck::new(seed, sum.drawn),
             memory: sum.moments,
             overhead: Duration::ZERO,
+            episode: Duration::ZERO,
             earlier: Vec::new(),
             violated: BTreeSet::new(),
             suspects: BTreeMap::new(),
@@ -189,6 +192,8 @@ impl Tally {
         let is_usual =
             matches!(outcome.verdict, Ending::Pass | Ending::Unknown) && plan.crashes.is_none();
         if is_usual && !outcome.worked.is_zero() {
+            let episodes = outcome.story.episodes.values().sum::<u64>() as u32;
+            self.episode = outcome.worked.checked_div(episodes).unwrap_or(self.episode);
             let overhead = outcome.took.saturating_sub(outcome.worked);
             self.overhead = match self.overhead.is_zero() {
                 true => overhead,

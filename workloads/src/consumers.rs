@@ -46,6 +46,11 @@ fn after(time: Nanos, pause: Duration) -> Nanos {
     Nanos(time.0 + pause.as_nanos() as u64)
 }
 
+/// Returns whether a message is to be acknowledged at once. One that comes after its acknowledgement need not come again.
+fn is_worn(owed: &BTreeMap<i64, u32>, message: i64) -> bool {
+    owed.get(&message).is_none_or(|it| *it >= DELIVERIES)
+}
+
 /// What the clients know. The final calls continue from it.
 struct Known {
     rng: Rng,
@@ -54,8 +59,8 @@ struct Known {
     count: i64,
     /// The messages that must still come, with the number of their deliveries.
     owed: BTreeMap<i64, u32>,
-    /// The messages that were acknowledged before their publisher had its answer, or may have been.
-    early: BTreeSet<i64>,
+    /// The messages that may have been published, and have not come yet.
+    unsure: BTreeSet<i64>,
     open: BTreeMap<Worker, DeliveryCall>,
     /// The messages that each client will acknowledge, each with the time from which on.
     held: BTreeMap<Worker, Vec<(Key, i64, Nanos)>>,
@@ -65,11 +70,10 @@ impl Known {
     fn call(&mut self, worker: Worker, now: Nanos) -> DeliveryCall {
         self.count += 1;
         let (held, rng) = (self.held.entry(worker).or_default(), &mut self.rng);
-        let is_worn = |(_, message, _): &(Key, i64, Nanos)| self.owed.get(message).is_some_and(|n| *n >= DELIVERIES);
         let due = Vec::from_iter((0..held.len()).filter(|at| held[*at].2 <= now));
         let due = (!due.is_empty()).then(|| due[rng.random_range(0..due.len())]);
         let queue = Key::Int(rng.random_range(0..self.queues));
-        let (at, gives_back) = match (held.iter().position(is_worn), due, rng.random_range(0..100)) {
+        let (at, gives_back) = match (held.iter().position(|it| is_worn(&self.owed, it.1)), due, rng.random_range(0..100)) {
             (Some(worn), ..) => (worn, false),
             (_, _, 0..28) => return DeliveryCall::Publish(queue, self.count),
             (_, _, 28) => return DeliveryCall::Reconnect,
@@ -83,25 +87,25 @@ impl Known {
     /// Takes note of an event. With `at_the_end`, clients acknowledge everything at once. Returns the call if the event ends one.
     fn update(&mut self, worker: Worker, event: &Event<Deliveries>, at_the_end: bool) -> Option<DeliveryCall> {
         let outcome = match &event.moment {
-            Moment::Invoke(call) => return self.open.insert(worker, call.clone()).and(None),
+            Moment::Invoke(call) => {
+                if let DeliveryCall::Publish(_, message) = call {
+                    self.unsure.insert(*message);
+                }
+                return self.open.insert(worker, call.clone()).and(None);
+            }
             Moment::Complete(outcome) => outcome,
         };
         let (call, held) = (self.open.remove(&worker)?, self.held.entry(worker).or_default());
         match (&call, outcome) {
-            (DeliveryCall::Publish(_, message), Outcome::Ok(_)) if !self.early.remove(message) => {
-                self.owed.entry(*message).or_default();
-            }
-            (DeliveryCall::Ack(_, message), Outcome::Ok(_) | Outcome::Info(_)) => {
-                self.owed.remove(message);
-                let is_open = |call: &DeliveryCall| matches!(call, DeliveryCall::Publish(_, own) if own == message);
-                self.early.extend(self.open.values().any(is_open).then_some(*message));
-            }
+            (DeliveryCall::Publish(_, message), Outcome::Ok(_)) => self.owed.extend(self.unsure.take(message).zip(Some(0))),
+            (DeliveryCall::Publish(_, message), Outcome::Fail(_)) => _ = self.unsure.remove(message),
+            (DeliveryCall::Ack(_, message), Outcome::Ok(_) | Outcome::Info(_)) => _ = self.owed.remove(message),
             (DeliveryCall::Fetch(queue, _), Outcome::Ok(given)) => {
                 for &message in given {
-                    let deliveries = self.owed.entry(message).or_default();
-                    *deliveries += 1;
+                    self.owed.extend(self.unsure.take(&message).zip(Some(0)));
+                    self.owed.entry(message).and_modify(|it| *it += 1);
                     let due = match self.rng.random_range(0..100) {
-                        _ if at_the_end || *deliveries >= DELIVERIES => Some(event.time),
+                        _ if at_the_end || is_worn(&self.owed, message) => Some(event.time),
                         0..5 => None,
                         5..12 => Some(after(event.time, LATE)),
                         _ => Some(event.time),
@@ -282,7 +286,7 @@ impl Workload for Consumers {
             queues: settings.keys.into(),
             count: 0,
             owed: BTreeMap::new(),
-            early: BTreeSet::new(),
+            unsure: BTreeSet::new(),
             open: BTreeMap::new(),
             held: BTreeMap::new(),
         }));
@@ -291,5 +295,29 @@ impl Workload for Consumers {
             last: Box::new(Draining { known, clients: BTreeMap::new(), progress: Nanos(0) }),
             watch: None,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use history::{Index, Process, Reason};
+
+    use super::*;
+
+    #[test]
+    fn a_message_is_awaited_from_its_first_delivery_until_its_first_acknowledgement() {
+        let (count, owed, unsure, open, held) = Default::default();
+        let mut known = Known { rng: generator::Seed(1).rng(), queues: 1, count, owed, unsure, open, held };
+        for (call, outcome, owed) in [
+            (DeliveryCall::Publish(Key::Int(0), 7), Outcome::Info(Reason::new("timeout")), 0),
+            (DeliveryCall::Fetch(Key::Int(0), 1), Outcome::Ok(vec![7]), 1),
+            (DeliveryCall::Ack(Key::Int(0), 7), Outcome::Ok(Vec::new()), 0),
+            (DeliveryCall::Fetch(Key::Int(0), 1), Outcome::Ok(vec![7]), 0),
+        ] {
+            for moment in [Moment::Invoke(call), Moment::Complete(outcome)] {
+                known.update(0, &Event { index: Index(0), time: Nanos(0), process: Process(0), node: None, moment }, false);
+            }
+            assert_eq!(known.owed.len(), owed);
+        }
     }
 }

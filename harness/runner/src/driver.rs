@@ -288,13 +288,15 @@ impl<O: Operation, T: Target<O>> Driver<O, T> {
         let desk = &mut self.desks[worker];
         desk.busy = Some(process);
         desk.since = now;
+        let deadline = match (worker / self.nodes.len()) % 2 {
+            0 => self.impatient,
+            _ => self.limits.op_deadline,
+        };
         let job = Job {
             process,
             call,
-            deadline: match (worker / self.nodes.len()) % 2 {
-                0 => self.impatient,
-                _ => self.limits.op_deadline,
-            },
+            deadline,
+            grace: Some(self.impatient).filter(|it| *it < deadline),
             stop: halt.clone(),
         };
         // The channel has room, because the scheduler gives a worker one call at a time. Sending fails only if the worker's

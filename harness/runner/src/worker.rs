@@ -57,6 +57,8 @@ pub(crate) struct Job<O: Operation> {
     pub(crate) call: O::Call,
     /// The time after which the call is given up.
     pub(crate) deadline: Duration,
+    /// The most time that the call gets after the stop signal, if that is less than its deadline.
+    pub(crate) grace: Option<Duration>,
     /// The stop signal. If it fires while the worker is still connecting, the call is not sent.
     pub(crate) stop: StopToken,
 }
@@ -131,6 +133,7 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
             process,
             call,
             deadline,
+            grace,
             stop,
         } = job;
         let connected = self.connect(process, &stop).await;
@@ -144,7 +147,11 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
         }
         let outcome = match connected {
             Err(detail) => Outcome::Fail(Reason::with_detail(NO_CONNECTION, &detail)),
-            Ok(()) => self.invoke(process, &call, deadline).await,
+            Ok(()) => tokio::select! {
+                biased;
+                outcome = self.invoke(process, &call, deadline) => outcome,
+                () = after(&stop, grace) => Outcome::Info(Reason::new(TIMEOUT)),
+            },
         };
         let outcome = match outcome {
             Outcome::Fail(reason) => Outcome::Fail(without_secrets(reason)),
@@ -236,6 +243,15 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
         // A client that panicked in a call may panic again when it is dropped. The second panic adds no information.
         let _ = catch_unwind(AssertUnwindSafe(move || drop(client)));
     }
+}
+
+/// Waits for the signal, and then for this time. Without a time, it waits for ever.
+async fn after(stop: &StopToken, time: Option<Duration>) {
+    let Some(time) = time else {
+        return std::future::pending().await;
+    };
+    stop.stopped().await;
+    tokio::time::sleep(time).await;
 }
 
 /// Replaces secrets in the detail of a reason. Its class stays, because verdicts depend on it.

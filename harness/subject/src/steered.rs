@@ -16,6 +16,9 @@ const STEADY: u64 = 20_000_000;
 /// The nanoseconds for which a write must have hung before the last free client of its node sends another. Each further client halves
 /// that. A server may never answer what it gets during an election, and if all clients waited, a failover would seem as long as their timeout.
 const LAST_CLIENT: u64 = 800_000_000;
+/// The nanoseconds after which a client that still waits no longer counts among those of its node. Patient clients may wait through
+/// several episodes for answers that never come, and would leave those without any load.
+const STUCK: u64 = 2_500_000_000;
 /// The number of the workload's last reads that stand for its data.
 const RECENT: usize = 2;
 
@@ -159,8 +162,8 @@ pub(crate) struct Steered<O: Codec> {
     next_steady: Nanos,
     /// For each node, the time of its next write in a flood.
     next_flood: Vec<Nanos>,
-    /// The workers with an open write, and its beginning.
-    writing: BTreeMap<usize, Nanos>,
+    /// The workers with an open call, its beginning, and whether it is a write.
+    waiting: BTreeMap<usize, (Nanos, bool)>,
 }
 
 impl<O: Codec> Steered<O> {
@@ -182,7 +185,7 @@ impl<O: Codec> Steered<O> {
             repeating: Workers::NONE,
             next_steady,
             next_flood,
-            writing: BTreeMap::new(),
+            waiting: BTreeMap::new(),
         }
     }
 
@@ -275,13 +278,16 @@ impl<O: Codec> Generator<O> for Steered<O> {
             let Some((node, errand)) = orders.due.pop_front() else {
                 return Next::NotBefore(Nanos(cx.now.0 + LOOK));
             };
-            let (free, each) = (free_of(node), cx.concurrency / nodes);
+            let own = self.waiting.iter().filter(|it| it.0 % nodes == node);
+            let mut ages =
+                own.map(|(_, (since, is_write))| (cx.now.0.saturating_sub(since.0), *is_write));
+            let stuck = ages.clone().filter(|it| it.0 >= STUCK).count();
+            let (free, all) = (free_of(node), cx.concurrency / nodes);
+            // If more hang than can be patient, the node does not answer, and the rest is needed to see when it does.
+            let each = all - stuck.min(all / 2);
             let gap = (2 * LAST_CLIENT) >> free.len().min(32);
-            let is_recent = |(worker, since): (&usize, &Nanos)| {
-                worker % nodes == node && cx.now.0 < since.0 + gap
-            };
             let spared = match errand {
-                Errand::Write if self.writing.iter().any(is_recent) => usize::MAX,
+                Errand::Write if ages.any(|(age, is_write)| is_write && age < gap) => usize::MAX,
                 // Even of three clients, one is left for reads.
                 Errand::Burst => (each + 1) / 4,
                 Errand::Flood => each / 2,
@@ -310,14 +316,13 @@ impl<O: Codec> Generator<O> for Steered<O> {
                 let is_write = (self.changes)(call);
                 let node = worker % orders.replies.len();
                 *orders.begun.entry(node).or_default() += 1;
-                self.writing
-                    .extend(is_write.then_some((worker, event.time)));
+                self.waiting.insert(worker, (event.time, is_write));
                 return orders.open.push((worker, is_write));
             }
             Moment::Complete(outcome) => outcome,
         };
         self.repeating.remove(worker);
-        self.writing.remove(&worker);
+        self.waiting.remove(&worker);
         let node = worker % orders.replies.len();
         // Thousands of writes of unknown outcome would leave a checker without a verdict.
         if matches!(outcome, Outcome::Info(_)) {
@@ -381,6 +386,17 @@ mod tests {
         );
         scheduler.complete(Nanos(0), 1, balances());
         assert_eq!(sent(&mut scheduler, 0), Some(true));
+    }
+
+    #[test]
+    fn the_load_goes_on_beside_calls_that_are_never_answered() {
+        let (helm, mut scheduler) = steered::<ListAppend>(32);
+        let sent = [0, STUCK / 2, STUCK, STUCK * 3].map(|now| {
+            (0..50).for_each(|_| helm.send(1, Errand::Flood));
+            let steps = std::iter::repeat_with(|| scheduler.poll(Nanos(now)));
+            steps.take_while(|it| matches!(it, Step::Start(..))).count()
+        });
+        assert_eq!(sent, [8, 0, 4, 0]);
     }
 
     #[test]

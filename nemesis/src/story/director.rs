@@ -211,7 +211,12 @@ impl<'a, W: ?Sized> Director<'a, W> {
         if self.drawn.is_none() && !self.due.is_empty() {
             self.progress().begin();
         }
-        self.due.pop_front()
+        loop {
+            let step = self.due.pop_front()?;
+            if !self.is_surplus(&step) {
+                return Some(step);
+            }
+        }
     }
 
     /// Returns what becomes of the written steps.

@@ -1,11 +1,11 @@
 //! Connects the tactics with a cluster: tells them what it offers, and what each episode has shown.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use history::{Nanos, fault::FaultId};
 
 use super::{
-    Tactic, Walk,
+    Step, Tactic, Verb, Walk,
     director::Director,
     groups::Groups,
     tactics::{Chore, Means, Tactician},
@@ -16,6 +16,9 @@ use crate::{
     search::{Chooser, Ground, Shown},
 };
 
+/// The time after which an episode no longer repeats a chore that it has done so many times.
+const ENOUGH: (Duration, usize) = (Duration::from_secs(4), 2);
+
 /// The state of a story whose episodes are drawn.
 pub(super) struct Drawn {
     pub(super) tactician: Tactician,
@@ -23,6 +26,8 @@ pub(super) struct Drawn {
     began: Option<(Nanos, u32)>,
     /// Whether each of its strikes has met its moment.
     struck: Vec<bool>,
+    /// The chores that it has done.
+    chores: Vec<Verb>,
     logs: BTreeMap<String, Positions>,
 }
 
@@ -67,6 +72,7 @@ impl Drawn {
             tactician: Tactician::new(walk, means, chooser, seed)?,
             began: None,
             struck: Vec::new(),
+            chores: Vec::new(),
             logs,
         })
     }
@@ -116,7 +122,19 @@ impl<W: ?Sized> Director<'_, W> {
         drawn.tactician.has_several_leaders |=
             self.claims.len() > 1 && !drawn.tactician.has_failed_over();
         drawn.began = Some((self.injector.now(), self.network.numbered()));
+        drawn.chores.clear();
         self.due = drawn.tactician.episode().into();
+    }
+
+    /// Returns whether a drawn step would only repeat a slow chore once more. Such a series could take all the time of its cluster.
+    pub(super) fn is_surplus(&mut self, step: &Step) -> bool {
+        let (Some(drawn), Verb::Chore(_)) = (&mut self.drawn, &step.verb) else {
+            return false;
+        };
+        let done = drawn.chores.iter().filter(|it| **it == step.verb).count();
+        drawn.chores.push(step.verb.clone());
+        let is_late = (drawn.began).is_some_and(|it| self.injector.now().since(it.0) > ENOUGH.0);
+        is_late && done >= ENOUGH.1 && self.due.front().is_some_and(|it| it.moment.is_none())
     }
 
     /// Learns from the present episode. One that `is_done` does not come again in a tour, even if it has ended with a finding.

@@ -113,7 +113,7 @@ const RANDOM: Row = (Tactic::Random, "random", 2, &[]);
 #[rustfmt::skip]
 const ROUND: [Row; 25] = [
     PLAIN,
-    (Tactic::Chain, "chain", 5, &[Peers(3), Election]),
+    (Tactic::Chain, "chain", 4, &[Peers(3), Election]),
     (Tactic::Late, "late", 4, &[Peers(3), Switch, Election]),
     (Tactic::Strand, "strand", 2, &[Peers(3), Switch]),
     (Tactic::Partial, "partial", 1, &[Peers(3), Switch]),
@@ -288,15 +288,21 @@ impl Tactician {
             | Tactic::Sent
             | Tactic::Clock
             | Tactic::Stall
-            | Tactic::Moment
                 if elects =>
+            {
+                3
+            }
+            Tactic::Moment | Tactic::Behind if elects => 2,
+            // The third node of these may then have any of the other roles.
+            Tactic::Stale | Tactic::Rejoin if self.means.groups.len() > 1 => 3,
+            Tactic::Commits if self.has_several_leaders => 24,
+            Tactic::Routine if self.has(Kind::Upgrade) => 6,
+            Tactic::Plain if self.must_crash => 4,
+            Tactic::Rotate | Tactic::Unheard | Tactic::Again | Tactic::Midway | Tactic::Stale
+                if self.is_leaderless =>
             {
                 2
             }
-            Tactic::Commits if self.has_several_leaders => 12,
-            Tactic::Routine if self.has(Kind::Upgrade) => 6,
-            Tactic::Plain if self.must_crash => 4,
-            Tactic::Rotate | Tactic::Unheard | Tactic::Again if self.is_leaderless => 2,
             _ => 1,
         };
         usual * factor

@@ -372,7 +372,7 @@ pub(super) const GROUPS: [Group; 18] = [
             ("pypi", "A package of PyPI. It goes into the folder `lib`."),
             (
                 "with",
-                "For conda and Debian: further packages, separated by spaces. For Maven: a `pom.xml`, in which `${release}` is the version.",
+                "For conda and Debian: further packages, separated by spaces. For Maven: a `pom.xml`, in which `${release}` is the version; by default, the artifact comes with its dependencies.",
             ),
             (
                 "arrange",

@@ -18,6 +18,8 @@ pub(in crate::execute) struct Clients {
     helm: RefCell<Option<Helm>>,
     nodes: usize,
     enough: StopToken,
+    /// Stops the calls under a helm. It follows `enough`.
+    halt: StopToken,
 }
 
 /// Returns the handle, and the work that serves it until it is dropped. The first error ends the story.
@@ -38,6 +40,7 @@ pub(super) fn lend<'a>(
         helm: RefCell::default(),
         nodes: stage.watch.cluster.members().len(),
         enough: stage.enough.clone(),
+        halt: StopToken::new(),
     };
     (handle, Box::pin(serving))
 }
@@ -47,9 +50,12 @@ impl Clients {
     pub(in crate::execute) fn helm(&self) -> Helm {
         let begin = || {
             let helm = Helm::new(self.nodes);
-            let own = helm.clone();
+            let (own, halt) = (helm.clone(), self.halt.clone());
             self.order(Box::new(move |stage, clients| {
-                Box::pin(async move { Ok(clients.steered(&stage.enough, own).await.map(drop)?) })
+                Box::pin(async move {
+                    let calling = clients.steered(&halt, own);
+                    Ok(stage.passing_on(&halt, calling).await.map(drop)?)
+                })
             }));
             helm
         };
@@ -68,6 +74,11 @@ impl Clients {
             Box::pin(async move { work(stage, clients).await.map(|it| _ = tell.send(it)) })
         }));
         told.recv().inspect_err(|_| self.enough.stop()).ok()
+    }
+
+    /// Ends the calls for good, without waiting as long as patient clients would.
+    pub(super) fn halt(&self) {
+        self.halt.stop();
     }
 
     fn order(&self, job: Job) {

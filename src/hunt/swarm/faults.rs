@@ -14,8 +14,10 @@ use crate::{
     registry::TargetKind,
 };
 
-/// The usual time of a cluster. A system that starts slowly keeps it for up to four times as long.
+/// The usual time of a cluster. A system that starts or fails over slowly keeps it for up to four times as long.
 const TIME: Duration = Duration::from_secs(40);
+/// The number of episodes that a cluster should have time for. Its first one only measures.
+const EPISODES: u32 = 20;
 /// The number of kinds of fault with which a cluster begins if they have not come yet.
 const FIRST: usize = 2;
 /// The share of the clusters that have a kind of fault or a chore which a known bug seems to need.
@@ -88,12 +90,16 @@ impl Swarm {
         }
         let has_episodes =
             self.has_episodes() && !(self.is_free("faults") && draft.kinds.is_empty());
-        // The last episode goes on beyond the time.
         let longest = match has_episodes {
-            true => (now.left / 4 * 3).min(now.longest * 5 / 2),
+            // Until a cluster has ended, nothing is set aside for its start and its end.
+            true if now.overhead.is_zero() => (now.left / 4 * 3).min(now.longest * 5 / 2),
+            true => now.left,
             false => now.longest.min(TIME.max(now.overhead * 2) / 2),
         };
-        let time = (now.overhead * 3).clamp(TIME, TIME * 4).min(longest);
+        let time = (now.overhead * 3)
+            .max(now.episode * EPISODES)
+            .clamp(TIME, TIME * 4)
+            .min(longest);
         self.put(
             &mut draft.layers,
             "run.time",
@@ -101,7 +107,8 @@ impl Swarm {
         )?;
         let mut first = now.missing.to_vec();
         first.retain(|it| has_episodes && self.is_free("faults") && draft.kinds.contains(it));
-        first.truncate(FIRST);
+        // These episodes are slow, and would be all that a short cluster has.
+        first.truncate(FIRST * usize::from(time >= TIME / 2));
         let kinds = self.kinds(draft, &first, has_episodes);
         let faults = self.options(draft, &kinds, has_episodes);
         self.put(&mut draft.layers, "faults", faults)?;
@@ -272,6 +279,7 @@ impl Swarm {
             moments["blind"] = json!(0);
             walk["moments"] = moments;
         }
+        self.pace(draft)?;
         let layers = &mut draft.layers;
         self.put(layers, "schedule", json!({ STORY: walk }))?;
         self.suit(layers, &FOR_EPISODES)?;
@@ -280,6 +288,7 @@ impl Swarm {
             self.put(layers, "run.concurrency", "8n")?;
         }
         if self.is_free("run.op_timeout") {
+            let recovery = recovery / layers.config()?.pace().map_or(1, |it| it as u32).max(1);
             self.put(
                 layers,
                 "run.op_timeout",
@@ -290,8 +299,7 @@ impl Swarm {
         if let Some(time) = stated {
             self.put(layers, "run.settle", Time(time).to_string())?;
         }
-        self.focus(draft)?;
-        self.pace(draft)
+        self.focus(draft)
     }
 
     /// Mostly shortens the timers of the servers, so that elections take less time.

@@ -41,9 +41,12 @@ fn weight(workload: &str, purpose: &str) -> f64 {
     }
 }
 
-/// Returns the factor by which a workload comes less often, because it may be what damages the data of others.
+/// Returns the factor by which a workload comes less often, because it may be what damages the data of others. Only the chief suspects
+/// do: if a fault does the damage, all are suspects sooner or later.
 fn innocence(known: &Known, workload: &str) -> f64 {
-    0.5_f64.powi(known.suspects.get(workload).map_or(0, |it| *it.min(&4)))
+    let most = known.suspects.values().max();
+    let own = known.suspects.get(workload).filter(|it| Some(*it) == most);
+    0.5_f64.powi(own.map_or(0, |it| *it.min(&2)))
 }
 
 impl Swarm {

@@ -66,6 +66,8 @@ pub(super) struct Situation<'a> {
     pub(super) avoid: &'a [String],
     /// The time that a run usually takes besides its workload.
     pub(super) overhead: Duration,
+    /// The time that an episode usually takes.
+    pub(super) episode: Duration,
     /// What must not end a cluster.
     pub(super) known: &'a Known,
     /// The longest time for a workload.

@@ -32,6 +32,7 @@ fn situation(exhausted: &BTreeSet<String>, is_first: bool) -> Situation<'_> {
         avoid: &[],
         known: Box::leak(Box::default()),
         overhead: Duration::ZERO,
+        episode: Duration::ZERO,
         longest,
         turn: Turn {
             exhausted,

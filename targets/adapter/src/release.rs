@@ -57,6 +57,19 @@ fn kept(text: &str) -> &'static str {
 }
 
 impl Package {
+    /// Returns the `pom.xml` for an artifact of Maven.
+    fn project(&self, artifact: &str) -> &'static str {
+        if !self.with.is_empty() {
+            return kept(&self.with);
+        }
+        let (group, name) = artifact.split_once(':').unwrap_or_default();
+        kept(&format!(
+            "<project><modelVersion>4.0.0</modelVersion><groupId>schism</groupId><artifactId>release</artifactId><version>1</version>\
+             <dependencies><dependency><groupId>{group}</groupId><artifactId>{name}</artifactId><version>${{release}}</version>\
+             </dependency></dependencies></project>"
+        ))
+    }
+
     fn source(&self, program: &'static str) -> Result<Source, String> {
         let with = kept(&self.with);
         let name = |said: &Option<String>| said.as_deref().map(kept);
@@ -64,7 +77,7 @@ impl Package {
             name(&self.conda).map(|it| (Source::conda(it, with), "")),
             name(&self.debian).map(|it| (Source::debian(it, with), DEBIAN)),
             name(&self.go).map(|it| (Source::go(it, program), "")),
-            name(&self.maven).map(|it| (Source::maven(it, with), "")),
+            name(&self.maven).map(|it| (Source::maven(it, self.project(it)), "")),
             name(&self.npm).map(|it| (Source::npm(it), "")),
             name(&self.pypi).map(|it| (Source::pypi(it), "")),
         ];

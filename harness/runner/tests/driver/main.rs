@@ -294,6 +294,23 @@ fn only_every_other_client_of_a_node_is_impatient() {
 }
 
 #[test]
+fn after_a_stop_patient_clients_wait_only_as_long_as_the_others() {
+    for (stop_after, answers) in [(SECOND / 2, 0), (SECOND * 3 / 2, 1)] {
+        paused(async move {
+            let mut rig = Rig::new(2, &[Manner::Slow(3 * SECOND)]);
+            rig.driver.make_impatient(2 * SECOND);
+            let stop = rig.stop.clone();
+            tokio::spawn(async move {
+                tokio::time::sleep(stop_after).await;
+                stop.stop();
+            });
+            let phase = rig.writes(2).await;
+            assert_eq!((phase.outcomes.ok, phase.abandoned), (answers, 0));
+        });
+    }
+}
+
+#[test]
 fn a_stall_is_reported_with_the_nodes_that_are_waited_for() {
     paused(async {
         let limits = Limits {

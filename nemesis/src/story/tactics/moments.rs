@@ -16,8 +16,10 @@ use crate::{
 
 /// The share of the episodes of other tactics that end with a strike at a moment.
 pub(super) const EPILOGUES: f64 = 0.2;
+/// The longest wait for a moment after its cause. Most that take longer never come.
+const PATIENCE: Duration = Duration::from_millis(1500);
 /// The time in which a server that was started goes through the moments of its start.
-const STARTING: Duration = Duration::from_secs(2);
+const STARTING: Duration = Duration::from_millis(2500);
 
 /// Returns the faults with which moments are caused and struck.
 pub(in crate::story) fn for_moments(walk: &Walk, faults: &Faults) -> Faults {
@@ -131,7 +133,7 @@ impl Tactician {
             strike.cue.clone(),
             self.names[0].clone(),
         );
-        let within = strike.patience + STARTING * u32::from(restarts);
+        let within = (strike.patience.min(PATIENCE)).max(STARTING * u32::from(restarts));
         cue.within = Some(Time(Duration::from_millis(within.as_millis() as u64)));
         step.node = step.node.or(Some(there.clone()));
         step.moment = Some(Box::new(cue));

@@ -106,6 +106,11 @@ impl Tactician {
             "steady; wait 0.3T".to_owned(),
         ]);
         self.say(&format!("{writes}; {crash} all"));
+        self.start_without(leader);
+    }
+
+    /// After a crash of all nodes, lets the others go on without their leader, if they can.
+    pub(super) fn start_without(&mut self, leader: &str) {
         let mut rest = self.means.nodes.clone();
         rest.retain(|it| it != leader);
         if self.names.len() > 2 && !self.must_crash && !self.is_leaderless {
@@ -114,7 +119,7 @@ impl Tactician {
         }
     }
 
-    /// Returns a node that is not among these. If there are other groups, it is one of theirs every other time.
+    /// Returns a node that is not among these. If there are other groups, it is mostly one of theirs.
     #[track_caller]
     pub(super) fn third(&mut self, nodes: &str) -> String {
         let mut others = self.names.clone();
@@ -123,7 +128,7 @@ impl Tactician {
         let outside = outsiders
             .iter()
             .cycle()
-            .take(others.len().max(outsiders.len()));
+            .take((others.len() * 2).max(outsiders.len()));
         others.extend(Vec::from_iter(outside.cloned()));
         self.pick(&others)
     }

@@ -107,7 +107,7 @@ impl Tactician {
     }
 
     pub(super) fn visit(&mut self, stop: &Stop, leader: &str) {
-        self.say("wait 300ms");
+        self.say("wait 200ms");
         match stop {
             Stop::Leaders => {
                 let aim = self.leaders(leader);
@@ -117,7 +117,11 @@ impl Tactician {
             Stop::Fault(Kind::Partition, Some(shape)) => {
                 self.partition(shape);
                 // TCP would take as long again to notice that the links are back.
-                self.say("wait 1.5T; wait 500ms; end; reset all");
+                self.say("wait 1.5T; wait 250ms; end; reset all");
+            }
+            Stop::Fault(Kind::Kill, Some(aim)) if aim == ALL => {
+                self.say("kill all");
+                self.start_without(leader);
             }
             Stop::Fault(kind, aim) => {
                 let time = if *kind == Kind::Kill { 0.3 } else { 1.3 };
