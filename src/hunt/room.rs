@@ -6,14 +6,14 @@ use std::time::Duration;
 /// The largest number of jobs for each processor.
 pub(super) const JOBS: u32 = 3;
 /// The largest number of nodes for each processor, unless one cluster has more. A cluster that starts looks idle for a while.
-const NODES: u32 = 6;
+const NODES: u32 = 9;
 /// The number of threads for each processor that wait on a machine which is overloaded.
-const CROWD: f64 = 5.0;
+const CROWD: f64 = 8.0;
 /// The time after an overload for which the jobs stay fewer than they were then.
 const RESPITE: Duration = Duration::from_secs(60);
 /// The share of a processor that must be idle for a further cluster.
 const IDLE: f64 = 0.5;
-/// The time in which a new cluster shows what it needs.
+/// The time in which a new cluster of up to three nodes shows what it needs. Each further node adds as much.
 const RAMP: Duration = Duration::from_millis(1500);
 /// The memory that must stay free if the further cluster needs as much as the others do.
 const RESERVE: u64 = 2 << 30;
@@ -55,7 +55,8 @@ impl Room {
 
     pub(super) fn admits(&self, now: Duration) -> bool {
         let each = |(first, left): (u64, u64)| first.saturating_sub(left) / u64::from(self.jobs);
-        let is_idle = self.idle >= IDLE && now >= self.admitted + RAMP;
+        let ramp = RAMP * (self.nodes.max(3) as u32 - 2);
+        let is_idle = self.idle >= IDLE && now >= self.admitted + ramp;
         let fits = (self.jobs + 1) * self.nodes as u32 <= NODES * self.processors
             && self.overload.is_none_or(|it| self.jobs + 1 < it.1);
         self.jobs == 0
@@ -120,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn large_clusters_come_alone_and_an_overload_is_not_repeated_at_once() {
+    fn large_clusters_are_few_and_an_overload_is_not_repeated_at_once() {
         let s = Duration::from_secs;
         let mut room = Room {
             processors: 2,
@@ -129,6 +130,8 @@ mod tests {
             idle: 1.9,
             ..Room::default()
         };
+        assert!(!room.admits(s(5)) && room.admits(s(10)));
+        room.jobs = 2;
         assert!(!room.admits(s(10)));
         (room.nodes, room.jobs) = (3, 3);
         (10..15).for_each(|now| room.look(s(now), 0.0, 40.0));

@@ -278,8 +278,10 @@ impl Tactician {
 
     /// Returns how often a tactic comes in a round on this system.
     fn times(&self, (tactic, _, usual, _): &Row) -> usize {
+        // A slow write after the first cut does not prove that there is a leader.
+        let is_led = !self.is_leaderless && self.means.groups.iter().any(|it| it.has_leader);
         // Peers that elect a leader among themselves go wrong mostly by what arrives when.
-        let elects = self.lacks(Election).is_none() && self.means.groups.len() == 1;
+        let elects = is_led && self.lacks(Election).is_none() && self.means.groups.len() == 1;
         let factor = match tactic {
             Tactic::Chain
             | Tactic::Late
@@ -298,11 +300,8 @@ impl Tactician {
             Tactic::Commits if self.has_several_leaders => 24,
             Tactic::Routine if self.has(Kind::Upgrade) => 6,
             Tactic::Plain if self.must_crash => 4,
-            Tactic::Rotate | Tactic::Unheard | Tactic::Again | Tactic::Midway | Tactic::Stale
-                if self.is_leaderless =>
-            {
-                2
-            }
+            Tactic::Rotate | Tactic::Midway if !is_led => 4,
+            Tactic::Unheard | Tactic::Again if !is_led => 2,
             _ => 1,
         };
         usual * factor

@@ -14,10 +14,10 @@ use crate::{
     registry::TargetKind,
 };
 
-/// The usual time of a cluster. A system that starts or fails over slowly keeps it for up to four times as long.
-const TIME: Duration = Duration::from_secs(40);
+/// The usual time of a cluster. A system that starts or fails over slowly keeps it for up to five times as long.
+const TIME: Duration = Duration::from_secs(30);
 /// The number of episodes that a cluster should have time for. Its first one only measures.
-const EPISODES: u32 = 20;
+const EPISODES: u32 = 12;
 /// The number of kinds of fault with which a cluster begins if they have not come yet.
 const FIRST: usize = 2;
 /// The share of the clusters that have a kind of fault or a chore which a known bug seems to need.
@@ -94,11 +94,11 @@ impl Swarm {
             // Until a cluster has ended, nothing is set aside for its start and its end.
             true if now.overhead.is_zero() => (now.left / 4 * 3).min(now.longest * 5 / 2),
             true => now.left,
-            false => now.longest.min(TIME.max(now.overhead * 2) / 2),
+            false => now.longest.min((TIME * 2 / 3).max(now.overhead)),
         };
         let time = (now.overhead * 3)
             .max(now.episode * EPISODES)
-            .clamp(TIME, TIME * 4)
+            .clamp(TIME, TIME * 5)
             .min(longest);
         self.put(
             &mut draft.layers,
@@ -108,7 +108,7 @@ impl Swarm {
         let mut first = now.missing.to_vec();
         first.retain(|it| has_episodes && self.is_free("faults") && draft.kinds.contains(it));
         // These episodes are slow, and would be all that a short cluster has.
-        first.truncate(FIRST * usize::from(time >= TIME / 2));
+        first.truncate(FIRST * usize::from(time >= TIME));
         let kinds = self.kinds(draft, &first, has_episodes);
         let faults = self.options(draft, &kinds, has_episodes);
         self.put(&mut draft.layers, "faults", faults)?;
@@ -288,7 +288,7 @@ impl Swarm {
             self.put(layers, "run.concurrency", "8n")?;
         }
         if self.is_free("run.op_timeout") {
-            let recovery = recovery / layers.config()?.pace().map_or(1, |it| it as u32).max(1);
+            let recovery = recovery / layers.config()?.pace().map_or(1, |it| it.max(1) as u32);
             self.put(
                 layers,
                 "run.op_timeout",

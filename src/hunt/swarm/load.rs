@@ -11,13 +11,14 @@ use workloads::{
 use super::{Draft, HUNT, Known, Swarm, WORKLOAD, allows};
 use crate::{
     config::{CRASHES, SWEEP, WorkloadName, can_be_read},
+    hunt::tour,
     registry,
     repeat::shrink::sizes,
 };
 
-/// The calls of each workload in a second, and the most of all together.
-const RATES: [u32; 3] = [30, 100, 300];
-const MOST: u32 = 1000;
+/// The calls in a second of all workloads together, and the fewest of each. Calls take the processor time that further clusters need.
+const RATES: [usize; 3] = [100, 400, 1000];
+const FEWEST: usize = 30;
 const READS: [f64; 3] = [0.1, 0.5, 0.8];
 /// The share of the mixes that have a workload, and of those that have one whose bug is known. It may have further bugs.
 const MIXED: (f64, f64) = (0.8, 0.25);
@@ -194,17 +195,11 @@ impl Swarm {
         }
         all[1..].sort_unstable();
         draft.layers.set(WORKLOAD, all.join(AND).into(), HUNT)?;
-        let each = if is_tour {
-            Some(RATES[1])
-        } else {
-            draft.deck.one("rate of each", &RATES)
-        };
-        let each = each.unwrap_or(MOST) * if all.len() == 1 { 3 } else { 1 };
-        self.put(
-            &mut draft.layers,
-            "run.rate",
-            format!("{}/s", MOST.min(each * all.len() as u32)),
-        )?;
+        let rate = draft
+            .deck
+            .one("rate", if is_tour { &RATES[1..2] } else { &RATES });
+        let rate = rate.unwrap_or_default().max(FEWEST * all.len());
+        self.put(&mut draft.layers, "run.rate", format!("{rate}/s"))?;
         self.put(
             &mut draft.layers,
             "run.reads",
@@ -248,10 +243,15 @@ impl Swarm {
     /// Draws the calls that a workload leaves out. A bug in one kind of call would otherwise hide those in all others.
     fn leave_out_calls(
         &self,
-        Draft { deck, layers, .. }: &mut Draft<'_>,
+        Draft {
+            deck, layers, now, ..
+        }: &mut Draft<'_>,
         name: &str,
     ) -> Result<(), Failure> {
-        if name != Revisions::NAME || deck.word("calls", &[("all", 1.0), ("some", 2.0)]) == "all" {
+        if name != Revisions::NAME
+            || now.tour == [tour::ALL]
+            || deck.word("calls", &[("all", 1.0), ("some", 2.0)]) == "all"
+        {
             return Ok(());
         }
         self.put(

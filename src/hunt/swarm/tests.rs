@@ -106,6 +106,18 @@ fn a_slow_recording_does_not_take_the_time_of_its_states() {
 
 #[cfg(feature = "etcd")]
 #[test]
+fn slow_episodes_get_a_longer_cluster_within_the_time_that_is_left() {
+    let (swarm, none, s) = (swarm("etcd", &[]), BTreeSet::new(), Duration::from_secs);
+    for (episode, left, time) in [(1, 500, 30), (10, 500, 120), (60, 500, 150), (10, 70, 70)] {
+        let mut now = situation(&none, false);
+        (now.overhead, now.episode, now.left) = (s(5), s(episode), s(left));
+        let plan = swarm.attempt(&mut Deck::new(Seed(7), Drawn::new()), &now, None);
+        assert_eq!(plan.unwrap().layers.config().unwrap().run.time.0, s(time));
+    }
+}
+
+#[cfg(feature = "etcd")]
+#[test]
 fn a_hunt_that_lacks_evidence_draws_several_nodes_with_faults() {
     let (swarm, none) = (swarm("etcd", &[]), BTreeSet::new());
     let (mut deck, mut now) = (Deck::new(Seed(7), Drawn::new()), situation(&none, false));

@@ -262,6 +262,9 @@ fn a_cause_that_is_found_late_takes_in_its_earlier_symptoms() {
         matches!(hunt.listed()[..], [bug @ Bug { seen: 2, .. }] if hunt.below(bug).len() == 1),
         "{hunt:?}"
     );
+    // The entry below it has a symptom of its own.
+    let entry = crate::hunt::screen::entry(hunt, hunt.listed()[0], "runs".as_ref());
+    assert!(entry.contains("[G1a]"), "{entry}");
 }
 
 #[test]
@@ -394,6 +397,22 @@ fn a_tour_goes_on_after_a_finding_and_counts_only_if_it_was_judged() {
     }
     let missing = tally.tour.missing(&covered(&tally));
     assert!(missing.contains(&Kind::Pause) && !missing.contains(&Kind::Kill));
+}
+
+#[test]
+fn a_tour_that_gets_no_further_is_given_up_and_the_first_line_says_so() {
+    let (mut tally, mut plan) = (tally(Ordeal::Strike, 3), Plan::example(3, false));
+    tally.record.hunt.covered.as_mut().unwrap().tour = Some(vec!["all".to_owned()]);
+    plan.is_tour = true;
+    for is_given_up in [false, false, true] {
+        tally.add(&plan, 0.0, &run(Ending::Unknown, 500, 1), Vec::new());
+        let hunt = &tally.record.hunt;
+        assert_eq!(
+            tally.tour.due(hunt.covered.as_ref().unwrap()).is_empty(),
+            is_given_up
+        );
+        assert_eq!(hunt.headline().contains("tour"), is_given_up);
+    }
 }
 
 #[test]

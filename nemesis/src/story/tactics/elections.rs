@@ -38,6 +38,7 @@ impl Tactician {
             (false, true),
             (true, true),
             (true, false),
+            (true, false),
             (false, false),
         ]);
         let company = if is_duel {

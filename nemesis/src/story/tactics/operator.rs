@@ -94,13 +94,15 @@ impl Tactician {
             format!("hold {node} to all; wait 0.05T; release 8 {node} to all; wait 0.05T"),
         ]);
         self.say(&format!("steady; flood all; wait 0.3T; {strike}"));
-        for other in self.but(&node, 3).split('+') {
-            self.chore(1.0, other);
+        for time in [1.3, self.pick(&[1.3, 2.0])] {
+            for other in self.but(&node, 3).split('+') {
+                self.chore(1.0, other);
+            }
+            self.say(&format!("wait {time}T; read all"));
         }
-        let time = self.pick(&[0.5, 2.0]);
-        self.say(&format!(
-            "wait 1.2T; read all; wait {time}T; resume; heal; wait 0.3T"
-        ));
+        // What the node has missed is either lost or late.
+        self.maybe(0.6, &format!("reset {node}"));
+        self.say("resume; heal; wait 0.3T");
     }
 
     pub(super) fn unheard(&mut self, leader: &str) {
@@ -142,20 +144,24 @@ impl Tactician {
             true => format!("cut {node}"),
             false => format!("cut {leader} and {node}"),
         };
-        let away = self.pick(&[behind.clone(), behind, format!("kill {node}")]);
+        let away = self.pick(&[format!("{behind}; kill {node}"), behind.clone(), behind]);
         self.say(&format!(
             "steady; {away}; wait 1.3T; calls 2 {leader}; quiet; start"
         ));
-        let has_operator = self.pick(&[true, self.is_leaderless]);
+        let has_operator = self.pick(&[true, true, self.is_leaderless]);
+        let restart = format!("kill {other}; start; cut {node}+{other}");
         let operation = if has_operator { self.operation() } else { None };
         match operation {
-            Some(Operation::Lead) => self.say(&format!("lead {node}; wait 1T")),
+            // If the system refuses, the node is still behind.
+            Some(Operation::Lead) => {
+                self.say(&format!("lead {node}; wait 1T; read all; {restart}"))
+            }
             Some(operation) => {
                 self.say(&format!("reset {node}; heal"));
                 self.operate(&operation, &other);
                 self.say(&format!("end {}; cut {leader}", operation.kind()));
             }
-            None => self.say(&format!("kill {other}; start; cut {node}+{other}")),
+            None => self.say(&restart),
         }
         self.say("steady; wait 1.5T; read all; wait 0.1T");
     }
