@@ -10,7 +10,7 @@ const NODES: u32 = 9;
 /// The number of threads for each processor that wait on a machine which is overloaded.
 const CROWD: f64 = 8.0;
 /// The time after an overload for which the jobs stay fewer than they were then.
-const RESPITE: Duration = Duration::from_secs(60);
+const RESPITE: Duration = Duration::from_secs(10);
 /// The share of a processor that must be idle for a further cluster.
 const IDLE: f64 = 0.5;
 /// The time in which a new cluster of up to three nodes shows what it needs. Each further node adds as much.
@@ -136,8 +136,8 @@ mod tests {
         (room.nodes, room.jobs) = (3, 3);
         (10..15).for_each(|now| room.look(s(now), 0.0, 40.0));
         room.jobs = 2;
-        (15..30).for_each(|now| room.look(s(now), 1.0, 0.0));
-        assert!(!room.admits(s(30)));
+        (15..20).for_each(|now| room.look(s(now), 1.0, 0.0));
+        assert!(!room.admits(s(20)));
         room.look(s(100), 1.0, 0.0);
         assert!(room.admits(s(100)));
     }

@@ -294,7 +294,8 @@ impl Tactician {
             {
                 3
             }
-            Tactic::Moment | Tactic::Behind if elects => 2,
+            Tactic::Behind if elects => 2,
+            Tactic::Moment if elects || self.means.nodes.len() == 1 => 3,
             // The third node of these may then have any of the other roles.
             Tactic::Stale | Tactic::Rejoin if self.means.groups.len() > 1 => 3,
             Tactic::Commits if self.has_several_leaders => 24,

@@ -155,12 +155,12 @@ impl Drive<'_> {
         let share = budget * self.terms.jobs.unwrap_or(1) / EXAMINING
             * u32::from(!task.symptom.seen.cause().tested && task.symptom.bug.is_none());
         let allowed = share.saturating_sub(state.examining).min(self.left());
-        // Other jobs may find bugs meanwhile.
-        state.examining += allowed / 2;
+        // Other jobs may find bugs meanwhile. A try that has begun goes on, so theirs would take the same time again.
+        state.examining += allowed;
         drop(state);
         let examined = self.examine(job, &mut task, (began + allowed, true), budget);
         let mut state = self.state();
-        state.examining = state.examining - allowed / 2 + began.elapsed();
+        state.examining = state.examining - allowed + began.elapsed();
         if task.tries > 0 {
             state
                 .waiting

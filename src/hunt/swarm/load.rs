@@ -47,7 +47,21 @@ fn weight(workload: &str, purpose: &str) -> f64 {
 fn innocence(known: &Known, workload: &str) -> f64 {
     let most = known.suspects.values().max();
     let own = known.suspects.get(workload).filter(|it| Some(*it) == most);
-    0.5_f64.powi(own.map_or(0, |it| *it.min(&2)))
+    match own {
+        // Half of them is the mix that tells most.
+        Some(_)
+            if known
+                .suspects
+                .values()
+                .filter(|it| Some(*it) == most)
+                .count()
+                > 1 =>
+        {
+            0.6
+        }
+        Some(_) => MIXED.1,
+        None => 1.0,
+    }
 }
 
 impl Swarm {

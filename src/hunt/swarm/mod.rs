@@ -600,6 +600,7 @@ impl Swarm {
             let size = match nodes {
                 // Crash states are quick on a single server, and so leave less for live faults to find there.
                 1 if turn.is_some() => 4.0,
+                1 => 2.0,
                 3 => 3.0,
                 _ => 1.0,
             };

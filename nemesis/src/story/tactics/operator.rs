@@ -45,7 +45,15 @@ impl Tactician {
 
     #[track_caller]
     fn operation(&mut self) -> Option<Operation> {
-        self.pick_or_none(&self.operations())
+        let mut all = self.operations();
+        // A change of members takes many times as long as the others.
+        let quick = Vec::from_iter(
+            all.iter()
+                .filter(|it| it.kind() != Kind::Membership)
+                .cloned(),
+        );
+        all.extend(quick);
+        self.pick_or_none(&all)
     }
 
     /// Returns the node if it has the chore, and otherwise one that does, with its destinations.
