@@ -15,7 +15,7 @@ use runner::{RunError, StopToken, blocking};
 use subject::{
     clients::AnyClients,
     exit::Failure,
-    health::{Asked, Entry, PASSING, Recovery, Remark, Restart, Unwell, Writes},
+    health::{Asked, Entry, LastWords, PASSING, Recovery, Remark, Restart, Unwell, Writes},
     record::Record,
     writes::Tally,
 };
@@ -403,7 +403,10 @@ pub(super) fn complaint(illness: &Illness) -> Option<(String, String)> {
 pub(super) fn seen(watch: &Watch, node: &str, answer: &str) -> Unwell {
     Unwell {
         answer: files::secrets::quoted(answer).into_owned(),
-        said: watch.last_words(node),
+        said: watch.words(node, |logs| {
+            let words = watch.so_far(|it| it.words_of_running(logs));
+            words.unwrap_or_else(|| LastWords::of(logs))
+        }),
         ..Unwell::named(node)
     }
 }

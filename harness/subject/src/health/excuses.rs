@@ -307,6 +307,17 @@ impl<'a> Excuses<'a> {
         best(self.why(trouble).into_iter().chain(of_peers))
     }
 
+    /// Picks the last words of a server that runs. If it has turned off one of its parts until a restart, the others have gone on logging.
+    #[doc(hidden)]
+    pub fn words_of_running(&self, logs: &[String]) -> LastWords {
+        let mut words = LastWords::of(logs);
+        let all = self.terms.excuses.iter();
+        all.filter(|it| it.covers == Excused::Outage && needs_only(it, &PASSING))
+            .filter_map(|it| Regex::new(it.says.as_deref()?).ok())
+            .for_each(|pattern| words.recall(logs, &pattern));
+        words
+    }
+
     /// Returns why a node has stopped serving by design, if it has, and a restart may help.
     pub fn to_restart(&self, unwell: &Unwell, at: Nanos) -> Option<String> {
         let mut restarts = self.health.restarts.iter();

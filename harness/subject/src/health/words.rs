@@ -138,15 +138,20 @@ pub struct LastWords {
     silent: Option<String>,
 }
 
+/// Returns what a log has since the last start.
+fn last_life(log: &str) -> &str {
+    log.rsplit_once(START).map_or(log, |(_, life)| {
+        life.split_once('\n').map_or("", |(_, rest)| rest)
+    })
+}
+
 impl LastWords {
     /// Picks the last words from the ends of a node's logs. Only the lines since the last start count.
     pub fn of(logs: &[String]) -> Self {
         let (mut death, mut last, mut tail) = (None, None, Vec::new());
         let (mut shortage, mut function, mut origin) = (None, None, None);
         for log in logs {
-            let life = log.rsplit_once(START).map_or(log.as_str(), |(_, life)| {
-                life.split_once('\n').map_or("", |(_, rest)| rest)
-            });
+            let life = last_life(log);
             let telling = |line: &&str| !line.trim().is_empty() && !TRACE.is_match(line);
             let lines: Vec<&str> = life.lines().filter(telling).collect();
             let end = |n: usize| kept(&lines[lines.len().saturating_sub(n)..]);
@@ -178,6 +183,16 @@ impl LastWords {
             function,
             origin,
             silent: None,
+        }
+    }
+
+    /// Also keeps the last line since the start that matches, however many have followed it.
+    pub(super) fn recall(&mut self, logs: &[String], pattern: &Regex) {
+        if !self.lines().any(|it| pattern.is_match(it)) {
+            let last = logs
+                .iter()
+                .find_map(|log| last_life(log).lines().rfind(|it| pattern.is_match(it)));
+            self.tail.splice(..0, kept(last.as_slice()));
         }
     }
 

@@ -211,6 +211,41 @@ fn a_server_that_stops_by_design_is_restarted_once_and_must_then_serve() {
 }
 
 #[test]
+fn a_stop_by_design_counts_after_many_further_lines_unless_it_is_older_than_the_fault_or_the_start()
+{
+    let stops = Excuse::new(Excused::Outage, "it stops").after(&["disk"]);
+    let terms = with(stops.saying("is off"));
+    let (health, faults) = (
+        Health::from_iter([Entry::Terms(terms.clone())]),
+        [fault("disk")],
+    );
+    for (first, second, code) in [
+        ("a stream is off", 12, "!excused"),
+        ("a stream is off", 2, "no-recovery"),
+        ("a stream is off\n=== schism starts db", 12, "no-recovery"),
+        ("a stream is slow", 12, "no-recovery"),
+    ] {
+        let logs = [format!("{first}\n{}", "a new leader\n".repeat(100))];
+        let mut said = Excuses::of(&health, &faults)
+            .unwrap()
+            .words_of_running(&logs);
+        said.date(&logs, |_, _| Some(Written(at(second), at(second + 1))));
+        let entries = vec![recovery(
+            &[],
+            Some(Unwell {
+                said,
+                ..Unwell::named("n1")
+            }),
+        )];
+        assert_eq!(
+            codes(&judged(terms.clone(), "disk", entries, "")),
+            [code],
+            "{first}"
+        );
+    }
+}
+
+#[test]
 fn a_system_that_takes_no_writes_fails_if_every_node_refused_and_nothing_else_explains_it() {
     let of = |change: fn(&mut Writes)| plain(vec![recovery(&[], None), no_writes(&["n1"], change)]);
     assert_eq!(of(|_| ()), ["no-recovery"]);
