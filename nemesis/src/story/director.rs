@@ -402,10 +402,6 @@ impl<'a, W: ?Sized> Director<'a, W> {
         if !begins && role.is_none() {
             return Ok(named);
         }
-        if begins {
-            (self.cast.members.iter_mut()).for_each(|it| it.part.clone_from(&it.name));
-            self.started = None;
-        }
         if begins || name.is_some() {
             self.focus = Some(self.groups.around(&named))
                 .filter(|it| it.len() > 1)
@@ -455,6 +451,11 @@ impl<'a, W: ?Sized> Director<'a, W> {
                 nodes,
                 others,
             }));
+        }
+        // The name of an episode's node says which group it is in, whatever part that node had before.
+        if matches!(step.verb, Verb::Episode(_)) {
+            (self.cast.members.iter_mut()).for_each(|it| it.part.clone_from(&it.name));
+            self.started = None;
         }
         let ends = [&step.node, &step.others].map(|it| self.meant(&step.verb, it.as_deref()));
         let (named, mut others) = match ends {

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::Tactician;
 use crate::{
-    FaultSpec, Faults, Kind, Time,
+    FaultSpec, Faults, Kind, Time, Trouble,
     moment::THERE,
     scope::LEADER,
     search::{Blow, LAG, Opening, Strike, of_chore},
@@ -138,14 +138,22 @@ impl Tactician {
         step.node = step.node.or(Some(there.clone()));
         step.moment = Some(Box::new(cue));
         self.steps.push(step);
+        // A server that has passed over an error still answers from memory. Many more calls would make it write its state anew.
+        let has_failed =
+            matches!(&strike.blow.fault, FaultSpec::Disk(it) if it.how == [Trouble::OneError]);
+        let load = has_failed.then(|| self.pick(&["quiet", "quiet", "quiet", "steady"]));
+        load.iter().for_each(|it| self.say(it));
         strike
             .meanwhile
             .iter()
             .for_each(|it| self.cause(it, Some(&there)));
         self.say(&format!("wait {}; end", fixed(strike.blow.lasting)));
-        if let Some(crash) = &strike.then {
-            self.say("settle; steady; wait 150ms");
-            self.cause(crash, Some(&there));
+        if let Some(load) = load {
+            self.say(&format!("settle; {load}; calls 2 {there}; wait 150ms"));
+            match &strike.then {
+                Some(crash) => self.cause(crash, Some(&there)),
+                None => self.say(&format!("kill {there}; start")),
+            }
         }
     }
 

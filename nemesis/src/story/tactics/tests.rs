@@ -279,6 +279,16 @@ fn moments_are_struck_in_every_way_also_after_other_tactics_but_not_those_to_avo
         all.iter()
             .any(|it| strikes(it) && !has(it, "episode moment"))
     );
+    for episode in &all {
+        let error = episode
+            .iter()
+            .position(|it| it.moment.is_some() && it.how.as_deref() == Some("one-error"));
+        let crashes = |it: &Step| matches!(it.verb.kind(), Some(Kind::Kill | Kind::LoseUnsynced));
+        assert!(
+            error.is_none_or(|at| episode[at..].iter().any(crashes)),
+            "{episode:?}"
+        );
+    }
     let mut strikes = all.concat();
     strikes
         .iter()
