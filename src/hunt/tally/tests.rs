@@ -78,6 +78,7 @@ fn failure(code: &str, caveat: Option<&str>) -> Outcome {
         is_cured: false,
     };
     Outcome {
+        findings: vec![symptom.finding.clone()],
         symptoms: vec![symptom],
         ..run(Ending::Fail, 500, 1)
     }

@@ -205,7 +205,9 @@ fn without_a_leader_nobody_is_elected_and_without_a_switch_nothing_needs_one() {
 
 #[test]
 fn shards_lose_all_leaders_during_commits_and_a_move_loses_both_ends() {
-    let all = steps(&walk(Tactic::All), sharded());
+    let each = [Tactic::All, Tactic::Ends].map(|it| steps(&walk(it), sharded()));
+    assert!(has(&each[0], "episode ends"));
+    let all = each.concat();
     for step in [
         "cut leaders",
         "cut shard.leaders",
