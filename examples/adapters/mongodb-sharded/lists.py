@@ -8,12 +8,13 @@ import pymongo  # type: ignore[import-not-found]
 
 hello = json.loads(sys.stdin.readline())["hello"]
 # The driver gives up a request after two seconds. If that is a commit, it sends it again.
-router = pymongo.MongoClient(hello["addr"], connect=False, serverSelectionTimeoutMS=3000, socketTimeoutMS=2000)
+router: Any = pymongo.MongoClient(hello["addr"], connect=False, serverSelectionTimeoutMS=3000, socketTimeoutMS=2000)
 
 
 def prepare(_value: object) -> None:
     """Spreads the lists over the shards."""
-    with pymongo.MongoClient(hello["addr"]) as patient:
+    patient: Any = pymongo.MongoClient(hello["addr"])
+    with patient:
         patient.admin.command("enableSharding", "test")
         patient.admin.command("shardCollection", "test.lists", key={"_id": "hashed"}, numInitialChunks=8)
 
