@@ -20,6 +20,8 @@ pub(super) const EPILOGUES: f64 = 0.2;
 const PATIENCE: Duration = Duration::from_millis(1500);
 /// The time in which a server that was started goes through the moments of its start.
 const STARTING: Duration = Duration::from_millis(2500);
+/// The time in which a server may repeat a sync that has failed, and answer its client.
+const RETRYING: Duration = Duration::from_secs(1);
 
 /// Returns the faults with which moments are caused and struck.
 pub(in crate::story) fn for_moments(walk: &Walk, faults: &Faults) -> Faults {
@@ -94,9 +96,15 @@ impl Tactician {
                 restarts = true;
             }
         }
+        let mut is_idle = plot.opening == Opening::Together(Vec::new());
         for strike in &plot.strikes {
-            self.strike(strike, restarts);
-            restarts = strike.blow.fault.restarts();
+            match &strike.then {
+                Some(crash) if is_idle && self.pick(&[true, true, false]) => {
+                    self.last_write(strike, crash, leader)
+                }
+                _ => self.strike(strike, restarts),
+            }
+            (restarts, is_idle) = (strike.blow.fault.restarts(), false);
         }
         self.plot = Some(plot);
     }
@@ -126,8 +134,8 @@ impl Tactician {
         self.steps.extend(self.is_free(kind).then_some(step));
     }
 
-    /// Adds a strike, whose moment the step before it may cause, and what follows on the same node.
-    fn strike(&mut self, strike: &Strike, restarts: bool) {
+    /// Adds the step of a strike, whose moment the step before it may cause. Returns the name of the node on which it comes.
+    fn trap(&mut self, strike: &Strike, restarts: bool) -> String {
         let (mut step, mut cue, there) = (
             inject(&strike.blow.fault),
             strike.cue.clone(),
@@ -138,6 +146,22 @@ impl Tactician {
         step.node = step.node.or(Some(there.clone()));
         step.moment = Some(Box::new(cue));
         self.steps.push(step);
+        there
+    }
+
+    /// Fails the sync of a single write, and lets the node crash before there is another. That would store the same page after all.
+    fn last_write(&mut self, strike: &Strike, crash: &Blow, leader: &str) {
+        let mut first = strike.clone();
+        first.cue.nth = None;
+        self.say(&format!("quiet; wait 100ms; send 1 {leader}"));
+        let there = self.trap(&first, false);
+        self.say(&format!("wait {}; end", fixed(RETRYING)));
+        self.cause(crash, Some(&there));
+    }
+
+    /// Adds a strike, and what follows on the same node.
+    fn strike(&mut self, strike: &Strike, restarts: bool) {
+        let there = self.trap(strike, restarts);
         // A server that has passed over an error still answers from memory. Many more calls would make it write its state anew.
         let has_failed =
             matches!(&strike.blow.fault, FaultSpec::Disk(it) if it.how == [Trouble::OneError]);

@@ -291,6 +291,17 @@ fn moments_are_struck_in_every_way_also_after_other_tactics_but_not_those_to_avo
             "{episode:?}"
         );
     }
+    let is_last_write = |it: &[Step]| {
+        let begins = [
+            "send 1",
+            "inject disk",
+            "wait",
+            "end",
+            "inject lose-unsynced",
+        ];
+        (it.iter().zip(begins)).all(|(step, text)| step.to_string().starts_with(text))
+    };
+    assert!(all.iter().any(|it| it.windows(5).any(is_last_write)));
     let mut strikes = all.concat();
     strikes
         .iter()
