@@ -20,8 +20,8 @@ use crate::{
 
 /// How long a watch lasts. etcd serves the watches that lag every 100 ms.
 const WATCH: Duration = Duration::from_millis(150);
-/// How long it lasts on a member that lags by so many revisions, so that it is open while the member catches up. Impatient clients
-/// give up a call after a second.
+/// How long it lasts on a member that lags by so many revisions, so that it is open while the member catches up. A watch from the past
+/// waits as long for its first event, which a busy member sends late. Impatient clients give up a call after a second.
 const LAGGING: (Duration, i64) = (Duration::from_millis(800), 20);
 
 impl EtcdClient {
@@ -130,8 +130,8 @@ impl EtcdClient {
 
     async fn answer(&mut self, call: &MvccCall) -> Result<MvccReturn, GatewayError> {
         let ((path, body), mut answer) = (self.request(call), MvccReturn::default());
-        if let MvccCall::Follow { .. } = call {
-            return self.follow(body).await;
+        if let MvccCall::Follow { revision, .. } = call {
+            return self.follow(body, *revision).await;
         }
         let said = self.ask(path, &body).await?;
         answer.revision = self.revision.ok_or_else(|| GatewayError::strange(&said))?;
@@ -155,12 +155,15 @@ impl EtcdClient {
         Ok(answer)
     }
 
-    async fn follow(&mut self, request: Value) -> Result<MvccReturn, GatewayError> {
+    async fn follow(&mut self, request: Value, first: i64) -> Result<MvccReturn, GatewayError> {
         self.revision = None;
         let mut stream = self.gateway.open("watch", &[request]).await?;
         let (began, newest) = (Instant::now(), self.watcher.newest().load(Relaxed));
         let (mut end, mut answer, mut events) = (began + WATCH, MvccReturn::default(), Vec::new());
-        while let Ok(message) = timeout_at(end, stream.next()).await {
+        let mut is_due = true;
+        while let Ok(message) =
+            timeout_at(if is_due { began + LAGGING.0 } else { end }, stream.next()).await
+        {
             let message = message?;
             let result = message.get("result").ok_or_else(|| refusal(&message))?;
             answer.revision = requests::revision(&message).unwrap_or(answer.revision);
@@ -170,6 +173,7 @@ impl EtcdClient {
             for event in result["events"].as_array().into_iter().flatten() {
                 events.push(self.revised(&event["kv"], event["type"] == "DELETE")?);
             }
+            is_due = events.is_empty() && first <= answer.revision;
             if is_true(result, "canceled") {
                 answer.refused = (events.is_empty() && number(result, "compact_revision") > 0)
                     .then_some(MvccRefusal::Compacted);
