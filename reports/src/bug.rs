@@ -364,7 +364,9 @@ fn steps(report: &Report, facts: &Facts, view: &FindingView) -> String {
                 .unwrap_or_default();
             steps.push(format!("{} ({at}){commands}", text(order)));
         }
-        faults.clear();
+        // The audit at the end of a run is no step of its story.
+        let told = story.last().map_or(Nanos(0), |it| it.0);
+        faults.retain(|it| it.span.id >= crate::FIRST_OF_AUDIT && it.span.began > told);
     }
     let (earlier, last) = faults.split_at(faults.len().saturating_sub(MAX_STEPS));
     if !earlier.is_empty() {

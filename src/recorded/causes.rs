@@ -16,7 +16,7 @@ use nemesis::{
 };
 use reports::{FindingEntry, Gist, Report, VerdictFile, escape::inert};
 use subject::{
-    health::{Entry, HEALTH},
+    health::{Audit, Entry, HEALTH},
     record::{FAULTS, fault_events, lines},
 };
 
@@ -170,8 +170,9 @@ impl<'a> Scene<'a> {
             .map(|it| it.0.began)
     }
 
-    /// Returns the conditions of the steps of episodes, whose links the record of faults does not tell apart.
-    fn of_steps(&self, steps: &[Told]) -> Vec<Need> {
+    /// Returns the conditions of the steps of episodes, whose links the record of faults does not tell apart. Among them are the
+    /// faults of audits `until` a time, which no step names.
+    fn of_steps(&self, steps: &[Told], until: Nanos) -> Vec<Need> {
         let of_step = |told: &Told| {
             let fault = self
                 .faults
@@ -180,8 +181,17 @@ impl<'a> Scene<'a> {
             fault
                 .map(|it| it.1.clone())
                 .or_else(|| Need::of_step(&told.step))
+                .map(|need| (told.at, need))
         };
-        steps.iter().filter_map(of_step).collect()
+        let time = steps.first().map_or(until, |it| it.at)..=until;
+        let audits = self
+            .faults
+            .iter()
+            .filter(|it| Audit::has_injected(it.0.id) && time.contains(&it.0.began))
+            .map(|it| (it.0.began, it.1.clone()));
+        let mut all = Vec::from_iter(steps.iter().filter_map(of_step).chain(audits));
+        all.sort_by_key(|it| it.0);
+        all.into_iter().map(|it| it.1).collect()
     }
 
     pub(crate) fn sighting(&self, found: &FindingEntry) -> Sighting {
@@ -202,8 +212,11 @@ impl<'a> Scene<'a> {
         let late = late.filter(|kind| early.iter().all(|it| it.1.fault != *kind));
         let (had, near) = match self.episode(found) {
             Some(steps) => (
-                self.of_steps(&self.story[..self.story.partition_point(|it| it.at <= found.until)]),
-                self.of_steps(steps),
+                self.of_steps(
+                    &self.story[..self.story.partition_point(|it| it.at <= found.until)],
+                    found.until,
+                ),
+                self.of_steps(steps, wrong),
             ),
             None => (
                 all.iter().map(|it| it.1.clone()).collect(),

@@ -37,8 +37,12 @@ impl Replay {
             Some(left)
         };
         other.wanted.beyond = Beyond::Within(cause.clone());
+        let has_audit = other.config()?.run.audit
+            || (other.story().iter().flatten()).any(|it| it.verb == Verb::Audit);
+        let of_audit = [Kind::Kill, Kind::MoveLeader].map(|it| Need::new(it, ""));
+        let of_audit = if has_audit { &of_audit[..] } else { &[] };
         let has_all = |left: Vec<Need>| {
-            let has = |need: &&Need| left.iter().any(|it| stands_for(it, need));
+            let has = |need: &&Need| left.iter().chain(of_audit).any(|it| stands_for(it, need));
             match cause.tested {
                 true => cause.essential(&cause.needs).iter().all(has),
                 false => !left.is_empty(),

@@ -266,11 +266,13 @@ impl<'a> Search<'a> {
         if whole.story().is_none() {
             self.drop_faults(whole, lines)?;
         }
+        let mut whole = whole.clone();
         if self.gauge(usual.0)? {
+            self.drop_audit(&mut whole)?;
             match whole.story() {
                 Some(_) => self.weaken_story()?,
                 None => {
-                    self.drop_conditions(whole)?;
+                    self.drop_conditions(&whole)?;
                     self.weaken_faults()?;
                 }
             }
@@ -278,7 +280,7 @@ impl<'a> Search<'a> {
         }
         (self.tries, self.needed) = usual;
         if let Some(story) = self.best.as_ref().and_then(|best| best.replay.story()) {
-            self.shorten(whole, story)?;
+            self.shorten(&whole, story)?;
         }
         self.finish(options)
     }

@@ -55,6 +55,35 @@ mod nightly {
     use super::*;
 
     #[test]
+    #[ignore = "needs root, sshd, nft and python3"]
+    fn the_kill_of_an_audit_is_a_step_of_the_report_and_stays_only_if_the_bug_needs_it() {
+        let _alone = root::alone(&["/usr/bin/python3"]);
+        for (fault, needs_audit) in [("pause", true), ("stop", false)] {
+            let shell = Shell::new();
+            write_adapter(&shell, "refuses");
+            let story = format!("[episode plain n1, {fault} n1, wait 100ms, settle]");
+            let file = format!(
+                "{{ target: flawed.yaml, cluster: {{ lab: 1 }}, run: {{ audit: true, settle: 3s }}, schedule: {{ story: {{ episodes: {story} }} }} }}"
+            );
+            shell.write("schism.yaml", &file);
+            shell.judged(&["run"]).code(1);
+            let page = read(&shell, "bug.md");
+            let steps = page.split("\n## ").find(|it| it.starts_with("Steps"));
+            assert_eq!(
+                steps.unwrap().contains("kill -9 n1`"),
+                needs_audit,
+                "{page}"
+            );
+            shell.schism(&["shrink", "latest", "--tries", "1", "--output", "small.yaml"]);
+            let small = std::fs::read_to_string(shell.path().join("small.yaml")).unwrap();
+            let small: Value = serde_yaml::from_str(&small).unwrap();
+            assert_eq!(small["run"]["audit"], needs_audit);
+            let has_fault = small["schedule"].to_string().contains(fault);
+            assert_eq!(has_fault, !needs_audit, "{small}");
+        }
+    }
+
+    #[test]
     #[ignore = "needs root, sshd, nft and etcd"]
     fn a_story_audits_in_its_midst_while_further_workloads_rest() {
         let _alone = root::alone(&["etcd", "etcdctl"]);

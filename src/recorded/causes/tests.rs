@@ -139,6 +139,25 @@ fn finding(code: &str, witness: &[u32], order: serde_json::Value) -> FindingEntr
 }
 
 #[test]
+fn the_kill_of_an_audit_is_a_suspect_of_what_comes_after_it() {
+    let dir = tempfile::tempdir().unwrap();
+    let story = [(1, "episode plain n1"), (2, "cut n1"), (3, "settle")];
+    let story = story.map(|(at, step)| format!("{}\n", json!({ "at": at, "step": step })));
+    std::fs::write(dir.path().join(Told::FILE), story.concat()).unwrap();
+    let kill = json!({ "time": 50, "until": 51, "fault": Audit::FIRST_FAULT, "step": "inject", "ok": true, "kind": "kill", "what": "" });
+    std::fs::write(dir.path().join(FAULTS), format!("{kill}\n")).unwrap();
+    let suspects = |until| {
+        let mut found = finding("lost-element", &[0, 2], json!([]));
+        found.until = Nanos(until);
+        let seen = Scene::read(dir.path(), 3).sighting(&found);
+        assert_eq!(seen.had, seen.cause().needs);
+        Vec::from_iter(seen.had.iter().map(|it| it.fault))
+    };
+    assert_eq!(suspects(40), [Kind::Partition]);
+    assert_eq!(suspects(60), [Kind::Partition, Kind::Kill]);
+}
+
+#[test]
 fn a_headline_claims_no_more_than_its_proof_and_leaves_the_cause_as_it_is() {
     for (code, shows, never) in [
         ("lost-message", "lost", "data"),

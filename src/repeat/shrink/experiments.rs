@@ -31,6 +31,19 @@ impl Search<'_> {
         self.best.as_ref().map(|best| best.replay.clone())
     }
 
+    /// Takes away the audit at the end, whose kill of all nodes is a condition like any other.
+    pub(super) fn drop_audit(&mut self, whole: &mut Replay) -> Result<(), Stop> {
+        if let Some(mut candidate) = self.smallest()
+            && candidate.config()?.run.audit
+        {
+            candidate.set("run.audit", false)?;
+            if self.experiment(candidate, "without the audit")? {
+                whole.set("run.audit", false)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Takes each kind of fault out of the script.
     pub(super) fn drop_conditions(&mut self, whole: &Replay) -> Result<(), Stop> {
         let mut tried = Vec::new();
