@@ -10,7 +10,7 @@ use regex::Regex;
 
 use super::{
     Ended, Health, LastWords, Terms, Unwell,
-    words::{Shortage, is_blunder},
+    words::{Shortage, Written, is_blunder},
 };
 
 /// The time within which a process that aborts because of an error does so after it has logged the error.
@@ -113,9 +113,13 @@ impl<'a> Trouble<'a> {
 
     /// Returns the lines that the process may have logged within this time before it began to end.
     fn lately(&self, within: Duration) -> impl Iterator<Item = &str> {
-        let end = self.said.death().filter(|after| after.0 > 0);
-        let end = end.map_or(self.from, |after| after.min(self.from));
-        self.said.since(earlier(end, within))
+        let end = match self.said.death() {
+            Some(Written(earliest, _)) if earliest.0 > 0 => earliest,
+            // The report is older than the first look at the log. Long before the exit, it would be that of another process.
+            Some(Written(_, latest)) if latest >= earlier(self.from, Lasts::GRACE) => latest,
+            _ => self.from,
+        };
+        self.said.since(earlier(end.min(self.from), within))
     }
 
     /// Returns whether a fault that was healed at `healed` still explains the exit.

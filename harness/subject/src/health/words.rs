@@ -202,6 +202,7 @@ impl LastWords {
     }
 
     /// Picks the last words of a process after which the server was started so many times.
+    #[doc(hidden)]
     pub fn before_starts(logs: &[String], starts: usize) -> Self {
         let earlier = |log: &String| {
             log.rsplitn(starts + 1, START)
@@ -213,6 +214,7 @@ impl LastWords {
     }
 
     /// Returns whether the log has a panic that ends a process with this exit status.
+    #[doc(hidden)]
     pub fn has_panic(&self, status: i32) -> bool {
         self.quoted.iter().any(|line| match status {
             2 => PANIC.is_match(line),
@@ -222,12 +224,14 @@ impl LastWords {
     }
 
     /// Returns whether the process has died of writing to one that had ended. A runtime turns SIGPIPE into such a panic.
+    #[doc(hidden)]
     pub fn blames_a_pipe(&self) -> bool {
         self.death().is_some() && self.quoted.iter().any(|line| line.contains("Broken pipe"))
     }
 
     /// Names a death after its process and its signal, unless the log reports it. The last lines are then about other things, and differ
     /// each time.
+    #[doc(hidden)]
     pub fn name_if_silent(&mut self, who: &str, ending: &str) {
         if self.death().is_none() && self.origin.is_none() {
             self.silent = Some(format!("{who} ended{}", super::nodes::how(ending)));
@@ -235,11 +239,13 @@ impl LastWords {
     }
 
     /// Returns the first sign of the death, if the log has one. Records of release 0.3.0 and earlier have none.
+    #[doc(hidden)]
     pub fn origin(&self) -> Option<&Origin> {
         self.origin.as_ref()
     }
 
     /// Returns the line that names the death: its assertion or first error, or else its [cause](Self::cause).
+    #[doc(hidden)]
     pub fn reason(&self) -> Option<&str> {
         self.first_sign().or_else(|| self.cause())
     }
@@ -277,11 +283,11 @@ impl LastWords {
             .filter_map(move |(line, written)| is_recent(written).then_some(line))
     }
 
-    /// If the process has reported its own death, returns the earliest time at which it may have begun to.
-    pub(super) fn death(&self) -> Option<Nanos> {
+    /// If the process has reported its own death, returns when it may have begun to.
+    pub(super) fn death(&self) -> Option<Written> {
         let mut quoted = self.dated().take(self.quoted.len());
         let (_, written) = quoted.find(|(line, _)| DEATH.is_match(line))?;
-        Some(written.map_or(Nanos(0), |it| it.0))
+        Some(written.unwrap_or(Written(Nanos(0), Nanos(u64::MAX))))
     }
 
     /// Returns whether the last words name a port or a lock that is not free.

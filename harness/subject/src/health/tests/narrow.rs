@@ -104,6 +104,22 @@ fn an_error_that_was_handled_does_not_excuse_a_later_exit() {
 }
 
 #[test]
+fn a_slow_end_after_a_panic_is_excused_although_the_log_was_first_measured_after_it() {
+    let ends = |second, log: &str| {
+        let mut entry = exit("n1", second, Circumstance::Running, "1", log);
+        if let Entry::Exit(ended) = &mut entry {
+            let before_the_first_look = |_, _| Some(Written(Nanos(0), at(11)));
+            ended.said.date(&[log.to_owned()], before_the_first_look);
+        }
+        under("disk", Lasts::Fault, entry)
+    };
+    let failed_sync = "PANIC:  could not fsync file: Input/output error\n";
+    assert_eq!(ends(17, failed_sync), ["!excused"]);
+    assert_eq!(ends(40, failed_sync), ["crashed"]);
+    assert_eq!(ends(17, "PANIC:  invalid page in block 7\n"), ["crashed"]);
+}
+
+#[test]
 fn a_jvm_may_stop_at_a_failed_sync_but_not_for_another_reason() {
     let failed = "java.io.SyncFailedException: sync failed";
     let other = "java.io.IOException: the current epoch is older than the last zxid";
