@@ -278,7 +278,7 @@ pub(super) fn symptoms(
         let signature =
             signature::of_finding(dir.path(), &found, &scene.entries).unwrap_or_default();
         let documented = caveat.map(|_| "documented");
-        let before = |fault: &&FaultSpan| fault.injected.is_some() && fault.began <= found.until;
+        let before = |fault: &&FaultSpan| fault.overlaps(Nanos(0), found.until);
         let after = faults.iter().filter(before);
         let mark = Mark::new(&found.code, &signature, Some(documented.is_some()));
         let basis = signature::basis(&found.code, &found.title, found.until, &scene.entries);
