@@ -289,6 +289,44 @@ mod releases {
         run(&[&group[..], &faults].concat()).code(0).says("PASS");
         root::assert_nothing_left(shell.path());
     }
+
+    /// Cuts the primary off for 25 seconds. The words are further arguments.
+    fn without_the_primary(shell: &Shell, words: &str) -> Ended {
+        shell.write(
+            "schism.yaml",
+            "target: mysql\ncluster: { lab: 3 }\nrun: { rate: 200/s }\n\
+             schedule: { story: [steady 100/s, wait 2s, cut leader n1, wait 25s, heal, wait 15s] }\n",
+        );
+        shell.judged(&Vec::from_iter(["run"].into_iter().chain(words.split(' '))))
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, micromamba and a network"]
+    fn a_member_outside_of_its_group_loses_its_readers_but_one_that_is_only_cut_off_can_be_stale() {
+        let _alone = root::alone(&["micromamba"]);
+        let shell = Shell::new();
+        let registers = "--workload register --expect linearizable";
+        without_the_primary(&shell, registers).code(0);
+        let eventual = "--set target.settings.group_replication_consistency=EVENTUAL";
+        without_the_primary(&shell, &format!("{registers} {eventual}"))
+            .code(1)
+            .says("not linearizable");
+        root::assert_nothing_left(shell.path());
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, micromamba and a network"]
+    fn abandoned_commits_lock_the_replicas_out_only_if_no_connection_is_kept_for_them() {
+        let _alone = root::alone(&["micromamba"]);
+        let shell = Shell::new();
+        let impatient = "--set target.replication=semi-synchronous --workload set --concurrency 40 --op-timeout 500ms";
+        without_the_primary(&shell, impatient).code(0);
+        let shared = "--set target.settings.max_connections=200";
+        without_the_primary(&shell, &format!("{impatient} {shared}"))
+            .code(1)
+            .says("Too many connections");
+        root::assert_nothing_left(shell.path());
+    }
 }
 
 #[test]

@@ -14,7 +14,7 @@ use control::{Node, Password};
 use mysql_async::{Conn, prelude::Queryable as _};
 
 use super::members::change_source;
-use crate::{connection::Access, errors::words, route::Membership};
+use crate::{connection::Access, errors::words, route::Membership, system::USER};
 
 /// The time within which a member must answer. A statement that takes longer continues in the server.
 const ANSWER: Duration = Duration::from_secs(3);
@@ -153,14 +153,28 @@ fn size(set: &str) -> u64 {
     intervals.filter_map(length).sum()
 }
 
+/// Closes the connections of the clients, as MySQL Router does. Outside of a group, a server would answer them from its old data.
+async fn dismiss_clients(connection: &mut Conn) -> Result<(), String> {
+    let others = format!(
+        "SELECT id FROM information_schema.processlist WHERE user = '{USER}' AND id != CONNECTION_ID()"
+    );
+    let others: Vec<u64> = connection.query(others).await.map_err(|e| words(&e))?;
+    for id in others {
+        // This fails if the connection has ended since.
+        let _ = connection.query_drop(format!("KILL {id}")).await;
+    }
+    Ok(())
+}
+
 async fn tell(connection: &mut Conn, order: Order, password: &Password) -> Result<(), String> {
     if order == Order::Leave {
+        dismiss_clients(connection).await?;
         let left = connection.query_drop("STOP GROUP_REPLICATION").await;
         return left.map_err(|e| words(&e));
     }
     change_source(
         connection,
-        password,
+        (USER, password),
         " FOR CHANNEL 'group_replication_recovery'",
     )
     .await?;

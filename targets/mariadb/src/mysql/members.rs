@@ -5,13 +5,17 @@ use mysql_async::{Conn, Error, prelude::Queryable as _};
 
 use crate::errors::{NOT_UNDERSTOOD, words};
 
+/// The user as which replicas log in. Without replicas, the commits that clients have abandoned keep their connections, until the
+/// clients' user has all that it may have.
+pub(super) const REPLICA: &str = "schism_replica";
+
 /// Opens the channel to the primary. The values are the options of `CHANGE REPLICATION SOURCE` beside the login.
 pub(super) async fn change_source(
     connection: &mut Conn,
-    password: &Password,
+    (user, password): (&str, &Password),
     more: &str,
 ) -> Result<(), String> {
-    let (user, password) = (crate::system::USER, password.reveal());
+    let password = password.reveal();
     let change = format!(
         "CHANGE REPLICATION SOURCE TO SOURCE_USER = '{user}', SOURCE_PASSWORD = '{password}'{more}"
     );
@@ -51,7 +55,7 @@ pub(super) async fn follow(
         ", SOURCE_HOST = '{primary}', SOURCE_AUTO_POSITION = 1, GET_SOURCE_PUBLIC_KEY = 1, SOURCE_CONNECT_RETRY = 1, \
          SOURCE_RETRY_COUNT = 1000000"
     );
-    change_source(connection, password, &more).await?;
+    change_source(connection, (REPLICA, password), &more).await?;
     in_any_version(connection, "START REPLICA").await
 }
 

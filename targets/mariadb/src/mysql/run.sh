@@ -33,8 +33,10 @@ case $role in
   *-replica) set -- --super-read-only=ON --relay-log-recovery=ON "--$replica-net-timeout=4" "--$replica-transaction-retries=1000" "$@" ;;
 esac
 [ "$role" = alone ] || set -- --gtid-mode=ON --enforce-gtid-consistency=ON --report-host="$address" --relay-log=relay "$@"
+# Some connections are kept for the replicas.
+case $* in *--max[-_]connections=*) ;; *) set -- --max-connections=520 --max-user-connections=500 "$@" ;; esac
 set -- --port="$port" --bind-address=0.0.0.0 --socket="$home/private/socket" --pid-file="$home/mysqld.pid" --skip-name-resolve \
-  --loose-mysqlx=OFF --server-id="$id" --max-connections=500 --max-connect-errors=1000000 --innodb-use-native-aio=0 "$redo" "$@"
+  --loose-mysqlx=OFF --server-id="$id" --max-connect-errors=1000000 --innodb-use-native-aio=0 "$redo" "$@"
 
 # Creates the data directory, with those settings that decide its format.
 create() {

@@ -39,7 +39,7 @@ const STARTED: Duration = Duration::from_secs(180);
 /// The time within which a server must answer a health check.
 const ANSWER: Duration = Duration::from_secs(3);
 
-/// Creates the directory `$1` of a node, for the database `$2` and the user `$3`, whose password is on standard input. The
+/// Creates the directory `$1` of a node, for the database `$2` and the users `$3` and `$4`, whose password is on standard input. The
 /// directory `private` also hides the socket, at which `root` needs no password.
 const PREPARE: &str = r#"
 umask 077
@@ -48,6 +48,8 @@ mkdir -p "$1/data" "$1/private" && cat >"$1/private/user.sql" <<SQL && cat >"$1/
 CREATE DATABASE $2;
 CREATE USER $3@'%' IDENTIFIED BY '$password';
 GRANT ALL ON *.* TO $3@'%';
+CREATE USER $4@'%' IDENTIFIED BY '$password';
+GRANT REPLICATION SLAVE ON *.* TO $4@'%';
 SQL
 [client]
 user=$3
@@ -208,7 +210,7 @@ impl System for Mysql {
         self.replace_operator(None);
         kit::clear(cluster, self, &self.nodes)?;
         self.release.prepare(cluster)?;
-        let prepare = Command::script(PREPARE, [HOME, SPACE, USER])
+        let prepare = Command::script(PREPARE, [HOME, SPACE, USER, members::REPLICA])
             .root()
             .idempotent();
         let prepare = prepare.stdin(format!("{}\n", self.password.reveal()));
