@@ -157,6 +157,7 @@ impl fmt::Display for Cue {
 
 impl FaultSpec {
     /// Returns the possible targets, as users write them.
+    #[doc(hidden)]
     pub fn aims(&self) -> Vec<String> {
         let places = self.fault().places();
         places

@@ -17,6 +17,7 @@ use crate::{
 
 /// The number of the first fault of a run's audits.
 #[doc(hidden)]
+#[doc(hidden)]
 pub const FIRST_OF_AUDIT: FaultId = FaultId(1_000_000);
 
 /// How many faults reached each step: planned, injected, verified and healed.

@@ -98,6 +98,7 @@ impl<O: Operation> Cap<O> {
     }
 
     /// Sets the groups of nodes that each need a majority, such as shards. By default, all nodes are one.
+    #[doc(hidden)]
     pub fn groups(mut self, groups: Vec<Vec<String>>) -> Self {
         self.groups = groups;
         self

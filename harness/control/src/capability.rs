@@ -88,6 +88,7 @@ impl Cluster {
     /// Gives the nodes their roles and groups, and puts those first that serve clients. Nodes in no group are left out, unless the
     /// layout is empty.
     #[must_use]
+    #[doc(hidden)]
     pub fn with_layout(mut self, layout: &Layout) -> Self {
         self.nodes
             .retain(|it| layout.is_empty() || layout.group_of(&it.name).is_some());

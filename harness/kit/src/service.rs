@@ -202,6 +202,7 @@ impl Service {
     }
 
     /// Returns whether two workloads can run at once; see [`keeping_apart`](Self::keeping_apart).
+    #[doc(hidden)]
     pub fn keeps_apart(&self, one: &str, other: &str) -> bool {
         let has_both = |set: &Vec<&str>| set.contains(&one) && set.contains(&other);
         (self.rivals.as_ref()).is_some_and(|all| !all.iter().any(has_both))
@@ -286,6 +287,7 @@ impl Service {
     }
 
     /// Returns the variables that [`exporting`](Self::exporting) has set. They may have secrets.
+    #[doc(hidden)]
     pub fn exported(&self) -> &BTreeMap<&'static str, Option<String>> {
         &self.exported
     }

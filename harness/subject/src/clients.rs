@@ -98,6 +98,7 @@ pub trait AnyClients: Send {
     /// say nothing about the health of the system.
     fn wrote(&self) -> Option<Nanos>;
     /// Returns false if nobody knows which calls write, as with a user's own program. No write is then demanded of the system.
+    #[doc(hidden)]
     fn knows_writes(&self) -> bool {
         true
     }
@@ -136,6 +137,7 @@ pub trait AnyClients: Send {
 
     /// After the final reads, asks a node again that has stopped answering reads, and waits at most `within`. Returns its name and
     /// its error if it still refuses. The call is not part of the history.
+    #[doc(hidden)]
     fn refusal(&mut self, _within: Duration) -> BoxFuture<'_, Option<(String, String)>> {
         Box::pin(async { None })
     }

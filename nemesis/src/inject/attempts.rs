@@ -39,6 +39,7 @@ impl Attempts {
 
 impl Injector {
     /// Returns the circumstances of each injection so far.
+    #[doc(hidden)]
     pub fn attempts(&self) -> BTreeMap<FaultId, Attempt> {
         self.attempts.lock().clone()
     }

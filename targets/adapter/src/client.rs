@@ -57,6 +57,7 @@ impl Complaints {
 
 impl AdapterFile {
     /// Returns whether each client is a process of its own.
+    #[doc(hidden)]
     pub fn has_programs(&self) -> bool {
         matches!(self.means, Means::Stdio(_)) && self.client().is_none() && !self.is_exclusive()
     }

@@ -349,6 +349,7 @@ impl AdapterFile {
     }
 
     /// Returns the error for a key of `client` that its target refuses, with its place in the file.
+    #[doc(hidden)]
     pub fn mistake_in_client(&self, key: &str, why: &str) -> String {
         let path = &self.written.path;
         let error = place::mistake(

@@ -106,6 +106,7 @@ impl Launched {
 
     /// Names the run's data, for the script `owner`.
     #[must_use]
+    #[doc(hidden)]
     pub fn in_space(mut self, name: &str) -> Self {
         name.clone_into(&mut self.space);
         self
@@ -122,6 +123,7 @@ impl Launched {
     }
 
     /// Returns the program that starts this node.
+    #[doc(hidden)]
     pub fn program_of(&self, node: &Node) -> String {
         String::from_iter(self.plan(node).command.first().cloned())
     }

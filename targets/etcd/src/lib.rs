@@ -10,7 +10,7 @@ mod access;
 mod administration;
 mod attached;
 mod catalogue;
-mod client;
+pub mod client;
 mod compaction;
 mod election;
 pub mod errors;

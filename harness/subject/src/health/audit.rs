@@ -13,6 +13,7 @@ use super::replicas::groups;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct Audit {
     /// The time at which it began.
     pub from: Nanos,
@@ -79,6 +80,7 @@ impl Audit {
 }
 
 /// Returns what the audits of a run have missed, if anything.
+#[doc(hidden)]
 pub fn missed_by(audits: &[Audit]) -> Option<String> {
     let all = BTreeSet::from_iter(audits.iter().flat_map(|it| &it.missed).map(String::as_str));
     (!all.is_empty()).then(|| Vec::from_iter(all).join("; "))

@@ -285,6 +285,7 @@ pub enum Remark {
 /// The end of a worker, or an end during a stop.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct Hidden {
     /// The exit, as its [`Entry`] has it.
     pub exit: ProcessExit,
@@ -402,11 +403,13 @@ impl Health {
     }
 
     /// Returns the ends of processes, in the order in which they were recorded.
+    #[doc(hidden)]
     pub fn exits(&self) -> &[Ended] {
         &self.exits
     }
 
     /// Returns the audits.
+    #[doc(hidden)]
     pub fn audits(&self) -> &[Audit] {
         &self.audits
     }

@@ -36,6 +36,7 @@ static FRAME: LazyLock<Regex> = LazyLock::new(|| {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct Origin {
     /// The assertion or the first error.
     pub line: Option<String>,

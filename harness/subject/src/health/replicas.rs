@@ -46,6 +46,7 @@ pub fn is_settled(digests: &[Digest]) -> bool {
 
 /// Returns the groups of several nodes that have given no digest, although another group of their role has. A whole role may have
 /// none, as routers do.
+#[doc(hidden)]
 pub fn unheard<'a>(layout: &'a Layout, digests: &[Digest]) -> Vec<&'a str> {
     let all = layout.groups().iter();
     let (heard, silent): (Vec<_>, Vec<_>) =

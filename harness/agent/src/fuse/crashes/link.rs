@@ -155,6 +155,7 @@ impl Link {
     }
 
     /// Returns whether any process of the node may have crashed since the last filling.
+    #[doc(hidden)]
     pub fn has_deaths(&mut self) -> io::Result<bool> {
         self.ask(Order::Deaths)
     }
