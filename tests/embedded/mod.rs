@@ -389,7 +389,7 @@ mod nightly {
         let left_out: Vec<&str> = ran
             .err
             .lines()
-            .filter(|line| line.contains("not possible here"))
+            .filter(|line| line.contains("skipped, because they are not possible here"))
             .collect();
         assert_eq!(left_out.len(), 1, "{}", ran.err);
         for (word, there) in [

@@ -110,10 +110,10 @@ causes: { aaaaaaaaaaaa: { needs: [{ fault: kill }], shows: lost, tested: true } 
     fn a_server_may_stop_after_a_failed_sync_but_must_not_try_it_again() {
         let _alone = root::alone(&NEEDS[..1]);
         let shell = Shell::new();
-        let script = "{ at: 1s, on: { file: journal, op: sync }, inject: { disk: { how: one-error } }, for: 300ms }, \
+        let script = "{ at: 3s, on: { file: journal, op: sync }, inject: { disk: { how: one-error } }, for: 300ms }, \
                       { at: 4s, inject: lose-unsynced, for: 100ms }";
-        // Few keys are written twice, so the lost write is the last of its key.
-        let keys = ["--keys", "500"];
+        // Few writes follow, so the lost write is the last of its key.
+        let keys = ["--keys", "2000", "--time", "4500ms"];
         run(&shell, "syncs", script, &keys).code(0);
         run(&shell, "syncs-again", script, &keys).code(1);
         root::assert_nothing_left(shell.path());
