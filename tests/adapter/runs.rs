@@ -113,6 +113,19 @@ impl Drop for Toy {
 }
 
 #[test]
+#[ignore = "needs redis-server and python3"]
+fn the_checks_wait_for_a_running_server_that_is_silent_at_first() {
+    needs(&["redis-server", "python3"]);
+    let shell = Shell::new();
+    with(&shell, &[]);
+    let redis = Redis::start(&shell);
+    let mut other = std::net::TcpStream::connect(&redis.at).expect("it listens");
+    std::io::Write::write_all(&mut other, b"CLIENT PAUSE 5000\r\n").expect("it is sent");
+    let (ended, checks) = tested(&shell, "redis.yaml", &["--at", &redis.at]);
+    assert_eq!(ended.code, Some(0), "{checks:#?}");
+}
+
+#[test]
 #[ignore = "long"]
 fn a_project_from_schism_new_runs_unchanged() {
     let shell = Shell::new();

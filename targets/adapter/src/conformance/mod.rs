@@ -166,10 +166,11 @@ fn checked(
     let (file, complaints) = (Arc::clone(&trial.file), trial.complaints.clone());
     let mut bench = Bench::new(file, at, trial.deadline, complaints, trial.workload);
     Ok(runtime.block_on(async {
-        if own.is_some() {
-            // Ignore the result: if the adapter cannot read, the checks report this.
-            let _ = tokio::time::timeout(SETTLES, settle(&mut bench)).await;
-        }
+        // Ignore the result: if the adapter cannot read, the checks report this.
+        let _ = match own {
+            Some(_) => tokio::time::timeout(SETTLES, settle(&mut bench)).await,
+            None => tokio::time::timeout(SETTLES, outwait_silence(&bench)).await,
+        };
         match trial.workload.name {
             REGISTER => checks::all(&bench, own, tell).await,
             _ => others::all(&bench, tell).await,
@@ -202,6 +203,18 @@ async fn settle(bench: &mut Bench) {
         && fails(&mut relayed).await
         && !fails(&mut direct).await
         && fails(&mut relayed).await;
+}
+
+/// Waits while the reads of a running node time out, because its user may have just started it. Any other error is worth no wait.
+async fn outwait_silence(bench: &Bench) {
+    let (REGISTER, Ok(mut worker)) = (bench.workload.name, bench.worker().await) else {
+        return;
+    };
+    while let Outcome::Fail(why) | Outcome::Info(why) = worker.read(bench.key()).await
+        && why.class() == "timeout"
+    {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
 }
 
 /// Returns whether the node answers a worker, or `None` if the adapter does not start.
