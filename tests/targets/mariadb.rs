@@ -290,12 +290,14 @@ mod releases {
         root::assert_nothing_left(shell.path());
     }
 
-    /// Cuts the primary off for 25 seconds. The words are further arguments.
-    fn without_the_primary(shell: &Shell, words: &str) -> Ended {
+    /// Runs these steps on a cluster whose primary is n1. The words are further arguments.
+    fn told(shell: &Shell, steps: &str, words: &str) -> Ended {
         shell.write(
             "schism.yaml",
-            "target: mysql\ncluster: { lab: 3 }\nrun: { rate: 200/s }\n\
-             schedule: { story: [steady 100/s, wait 2s, cut leader n1, wait 25s, heal, wait 15s] }\n",
+            &format!(
+                "target: mysql\ncluster: {{ lab: 3 }}\nrun: {{ rate: 200/s }}\n\
+                 schedule: {{ story: [episode plain n1, {steps}, heal, wait 15s, settle] }}\n"
+            ),
         );
         shell.judged(&Vec::from_iter(["run"].into_iter().chain(words.split(' '))))
     }
@@ -305,12 +307,16 @@ mod releases {
     fn a_member_outside_of_its_group_loses_its_readers_but_one_that_is_only_cut_off_can_be_stale() {
         let _alone = root::alone(&["micromamba"]);
         let shell = Shell::new();
-        let registers = "--workload register --expect linearizable";
-        without_the_primary(&shell, registers).code(0);
-        let eventual = "--set target.settings.group_replication_consistency=EVENTUAL";
-        without_the_primary(&shell, &format!("{registers} {eventual}"))
-            .code(1)
-            .says("not linearizable");
+        // The clients' connections to n1 are idle while it is replaced.
+        let steps =
+            "send 60 n1, wait 3s, quiet, cut n1, wait 15s, calls 5 n2, read n1, steady, wait 5s";
+        let with = |setting: &str| {
+            let registers = "--workload register --expect linearizable --keys 1 --concurrency 30";
+            let setting = format!("--set target.settings.group_replication_{setting}");
+            told(&shell, steps, &format!("{registers} {setting}"))
+        };
+        with("unreachable_majority_timeout=2").code(0);
+        with("consistency=EVENTUAL").code(1).says("stale-read");
         root::assert_nothing_left(shell.path());
     }
 
@@ -319,10 +325,11 @@ mod releases {
     fn abandoned_commits_lock_the_replicas_out_only_if_no_connection_is_kept_for_them() {
         let _alone = root::alone(&["micromamba"]);
         let shell = Shell::new();
+        let steps = "steady, wait 2s, cut n1, wait 25s";
         let impatient = "--set target.replication=semi-synchronous --workload set --concurrency 40 --op-timeout 500ms";
-        without_the_primary(&shell, impatient).code(0);
+        told(&shell, steps, impatient).code(0);
         let shared = "--set target.settings.max_connections=200";
-        without_the_primary(&shell, &format!("{impatient} {shared}"))
+        told(&shell, steps, &format!("{impatient} {shared}"))
             .code(1)
             .says("Too many connections");
         root::assert_nothing_left(shell.path());
