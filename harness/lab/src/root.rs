@@ -276,7 +276,9 @@ fn identity(config: &LabConfig, name: &str) -> Result<(), LabError> {
         format!("{machine:032x}\n").as_bytes(),
         0o444,
     )?;
-    replace(Path::new("/etc/resolv.conf"), b"", 0o644)?;
+    // An empty file means the same to the C library, but is an error for libevent, after which Transmission crashes at its stop.
+    let nobody = b"nameserver 127.0.0.1\n";
+    replace(Path::new("/etc/resolv.conf"), nobody, 0o644)?;
     let path = Path::new("/etc/shadow");
     if let Some(unlocked) = fs::read_to_string(path)
         .ok()

@@ -172,7 +172,7 @@ fn a_node_cannot_change_the_host() {
     run(&lab, "n1", "echo 1 > /proc/sys/net/ipv4/ip_forward");
     assert_eq!(
         run(&lab, "n1", "ip route show default; cat /etc/resolv.conf"),
-        ""
+        "nameserver 127.0.0.1"
     );
     // A node's firewall rules do not affect the host.
     let before = host();
