@@ -14,8 +14,8 @@ case $system in
   redis) target='{ adapter: redis, topology: cluster, flush: commit }' faults+=('{ disk: { how: slow } }' lose-unsynced) ;;
 esac
 # These faults may crash a server. So they all hit n2, and each is followed by a kill fault on n2. Healing the kill fault starts the
-# server again.
-for fault in descriptors read-only corrupt; do faults+=("$fault@n2" kill@n2); done
+# server again. The chunks are small, because Redis has written only a few kilobytes.
+for fault in descriptors@n2 read-only@n2 '{ corrupt: { at: n2, chunk: 4096 } }'; do faults+=("$fault" kill@n2); done
 {
   echo "target: $target"
   echo 'cluster: { nodes: [db1, db2, db3] }'
