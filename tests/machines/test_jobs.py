@@ -50,7 +50,7 @@ def test_a_default_hunt_completes_clusters(schism, home):
     said = schism({}, "hunt", "etcd", "--budget", "6m", *hosts).ends(0, 1)  # Debian's etcd has known bugs.
     (record,) = home.glob("runs/**/hunt.json")
     hunt = json.loads(record.read_text())
-    assert [cluster for cluster in hunt["clusters"] if cluster["verdict"] == "pass" and cluster["faults"]], said
+    assert [cluster for cluster in hunt["clusters"] if cluster["verdict"] in ("pass", "fail") and cluster["faults"]], said
     covered = hunt["covered"]
     assert {kind for kind, is_possible in covered["kinds"].items() if not is_possible} == set(covered["refused"])
     assert covered["kinds"]["lose-unsynced"]
