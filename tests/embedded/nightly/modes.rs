@@ -106,7 +106,7 @@ fn sets_merged_by_clients_lose_nothing() {
 #[ignore = "long"]
 fn both_sides_of_a_partition_answer_with_sloppy_quorums() {
     let mode = "--mode quorum --quorums sloppy --read-quorum 2 --write-quorum 2";
-    let args = format!("{mode} --workload register --faults partition --time 5s");
+    let args = format!("{mode} --workload register --faults partition@halves --time 5s");
     breaks_in_a_way(&args, &["stale-read", "non-monotonic-read"]);
 }
 
