@@ -3,6 +3,7 @@
 mod across;
 mod adapter;
 mod campaign;
+mod cap;
 mod ci;
 mod cli;
 mod containers;

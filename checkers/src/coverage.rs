@@ -8,10 +8,7 @@
 
 mod nodes;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::{collections::BTreeSet, time::Duration};
 
 use history::{Key, Nanos, Table, fault::FaultSpan};
 
@@ -286,7 +283,7 @@ impl Coverage {
                 continue;
             }
             judged += 1;
-            let silent = silent(fault, (from, until), history, evidence);
+            let silent = silent(fault, (from, until), history);
             if !silent.is_empty() {
                 unasked += 1;
                 let silent = silent.join(" and ");
@@ -449,14 +446,8 @@ fn hits_most_nodes(fault: &FaultSpan, history: &dyn Table) -> bool {
     count == 1 || (fault.sides.len() < 2 && 2 * hit.count() > count)
 }
 
-/// Returns the sides of a partition that got no calls while the partition was in force. Also adds each side's number of calls to
-/// `evidence`.
-fn silent(
-    fault: &FaultSpan,
-    (from, until): (Nanos, Nanos),
-    history: &dyn Table,
-    evidence: &mut Evidence,
-) -> Vec<String> {
+/// Returns the sides of a partition that got no calls while the partition was in force.
+fn silent(fault: &FaultSpan, (from, until): (Nanos, Nanos), history: &dyn Table) -> Vec<String> {
     // Only partitions have sides.
     if fault.sides.len() < 2 {
         return Vec::new();
@@ -464,30 +455,16 @@ fn silent(
     let asked = history
         .rows_since(from)
         .take_while(|span| span.start <= until);
-    let mut calls: BTreeMap<&str, u64> = BTreeMap::new();
-    for span in asked.filter(|span| span.node.is_some()) {
-        *calls.entry(history.node_name(&span)).or_default() += 1;
-    }
+    let asked = asked.filter(|span| span.node.is_some());
+    let asked = BTreeSet::from_iter(asked.map(|span| history.node_name(&span)));
     // Skip a side if the history names none of its nodes. Some nodes may have no client, and some histories name no nodes at all.
     let known: BTreeSet<&str> = history.nodes().iter().map(|(_, name)| name).collect();
     let sides = fault
         .sides
         .iter()
         .filter(|side| side.iter().any(|node| known.contains(node.as_str())));
-    let mut silent = Vec::new();
-    for side in sides {
-        let name = format!("{{{}}}", side.join(" "));
-        let n = side
-            .iter()
-            .filter_map(|node| calls.get(node.as_str()))
-            .sum();
-        if n == 0 {
-            silent.push(name.clone());
-        }
-        let counted = format!("calls to {name} during {} ({from}–{until})", fault.kind);
-        evidence.counts.push((counted, n));
-    }
-    silent
+    let silent = sides.filter(|side| !side.iter().any(|node| asked.contains(node.as_str())));
+    Vec::from_iter(silent.map(|side| format!("{{{}}}", side.join(" "))))
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Dependency, Finding,
+    cap::NO_PROGRESS,
     caveat::STALENESS,
     health::{CRASHED, DIVERGED, NO_RECOVERY, NO_RESTART, SUSPICIOUS_LOG},
     txn::Anomaly,
@@ -116,12 +117,15 @@ pub const CODES: [(Harm, &[&str]); 11] = [
     (Harm::Isolation, &["long-fork", "predicate-write-skew"]),
     (Harm::NoStart, &[NO_RESTART]),
     (Harm::Crash, &[CRASHED]),
-    (Harm::NoProgress, &[NO_RECOVERY, "low-availability"]),
+    (
+        Harm::NoProgress,
+        &[NO_RECOVERY, "low-availability", NO_PROGRESS],
+    ),
     (Harm::Lead, &[SUSPICIOUS_LOG]),
 ];
 
 /// What was seen, for the codes of which the words of their harm would claim too much.
-pub const SEEN: [(&str, &str); 23] = [
+pub const SEEN: [(&str, &str); 24] = [
     ("lost-message", "An acknowledged message is not delivered"),
     ("lost-record", "The output of a job lacks a record"),
     ("counter-too-low", "A counter is too low"),
@@ -157,6 +161,7 @@ pub const SEEN: [(&str, &str); 23] = [
     ("reads-went-back", "A read goes back to an older value"),
     ("revision-backwards", "The revision goes back"),
     ("low-availability", "Too few calls succeed"),
+    (NO_PROGRESS, "An outage is longer than promised"),
 ];
 
 impl Harm {

@@ -52,7 +52,6 @@ pub use atomic_commit::AllOrNothing;
 pub use availability::Available;
 pub use bank::Balances;
 pub use broadcast::Everywhere;
-pub use cap::Cap;
 pub use caveat::Caveat;
 pub use checker::{Checker, TableChecker};
 pub use classified::{AtWork, Call, Classified, Classifier};
@@ -86,7 +85,7 @@ pub use weak::Sessions;
 pub use write_skew::{GuardedInserts, SkewAllowed};
 
 /// The names of the checks that do not depend on the workload.
-pub const OF_EVERY_RUN: [&str; 8] = [
+pub const OF_EVERY_RUN: [&str; 9] = [
     "coverage",
     "cap",
     "stats",
@@ -95,4 +94,5 @@ pub const OF_EVERY_RUN: [&str; 8] = [
     "replicas",
     "logs",
     "availability",
+    "progress",
 ];

@@ -159,12 +159,6 @@ fn a_partition_counts_only_if_both_sides_got_calls() {
     let both = coverage().faults(vec![partition(16, 70), partition(16, 40)]);
     match both.check(&classified(&history(calls))) {
         Verdict::Pass(evidence) => {
-            let counted = |what: &str| {
-                let mut counts = evidence.counts.iter();
-                counts.find(|(w, _)| w.starts_with(what)).map(|(_, n)| *n)
-            };
-            assert_eq!(counted("calls to {n1} during partition"), Some(1));
-            assert_eq!(counted("calls to {n2 n3} during partition"), Some(3));
             assert!(evidence.notes[0].starts_with("no calls were made to {n1} during partition"));
         }
         other => panic!("{other:#?}"),

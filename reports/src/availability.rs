@@ -1,126 +1,124 @@
-//! Draws how many reads and writes succeeded on each side of each network partition. The chart is drawn with the crate
-//! `plotters`, and has the same time axis as the other charts.
+//! Draws the service of each node over time, on the same time axis as the other charts.
 
-use plotters::prelude::{Color, IntoDrawingArea, LabelAreaPosition, Rectangle, SVGBackend};
+use std::fmt::Write as _;
 
-use crate::{
-    Report,
-    charts::{self, LEFT, RIGHT, WIDTH},
-    number::percent,
-    sides::{ROLES, Share},
+use checkers::cap::Count;
+use history::Nanos;
+use plotters::prelude::{
+    ChartBuilder, Color, IntoDrawingArea, LabelAreaPosition, Rectangle, SVGBackend,
 };
 
-/// The height of a lane, in pixels. A lane is one row of the chart: it shows either the reads or the writes on one kind of side,
-/// such as `minority`.
-const LANE: u32 = 36;
-/// The share of a lane's height that the bars take. The rest is for the percentage above the bars.
-const BAR: f64 = 0.58;
-const BOTTOM: u32 = 26;
+use crate::{
+    Report, cap,
+    charts::{self, LEFT, Linear, RIGHT, WIDTH},
+    escape::markup,
+};
 
-/// Returns the chart as SVG, or `None` if no side of any partition had a read or a write.
+/// The largest number of nodes that are drawn.
+pub(crate) const MAX_NODES: usize = 25;
+/// The height of a node's lane, in pixels.
+const LANE: u32 = 38;
+const BOTTOM: u32 = 26;
+/// The share of a lane's height that the bar of the reads takes, and that of the writes.
+const BAR: f64 = 0.36;
+/// The lower edges of those bars.
+const FLOORS: [f64; 2] = [0.52, 0.12];
+/// The number of heights that the solid part of a bar can have, besides none.
+const LEVELS: u64 = 8;
+
+/// Returns the chart as SVG, or `None` if no fault was injected or no node received a call.
 pub(crate) fn drawing(report: &Report) -> Option<String> {
-    let mut lanes: Vec<(&str, &str)> = Vec::new();
-    for role in ROLES {
-        for what in ["reads", "writes"] {
-            let asked = report
-                .sides
-                .iter()
-                .any(|side| side.role == role && Share::sum(steps(side, what)).of > 0);
-            if asked {
-                lanes.push((role, what));
-            }
-        }
-    }
-    if lanes.is_empty() {
+    let service = &report.service;
+    let nodes = &service.nodes[..service.nodes.len().min(MAX_NODES)];
+    if nodes.is_empty() || service.faults.is_empty() || !report.timed {
         return None;
     }
-    let until = report.series.until;
-    let height = lanes.len() as u32 * LANE + BOTTOM;
-    let mut svg = String::new();
-    let mut labels = Labels::default();
+    let (until, lanes) = (report.series.until, nodes.len() as f64);
+    let (mut svg, mut labels) = (String::new(), String::new());
     {
-        let root = SVGBackend::with_string(&mut svg, (WIDTH, height)).into_drawing_area();
-        let mut chart = plotters::prelude::ChartBuilder::on(&root)
+        let size = (WIDTH, nodes.len() as u32 * LANE + BOTTOM);
+        let root = SVGBackend::with_string(&mut svg, size).into_drawing_area();
+        let mut chart = ChartBuilder::on(&root)
             .margin_right(RIGHT)
             .set_label_area_size(LabelAreaPosition::Bottom, BOTTOM)
             .set_label_area_size(LabelAreaPosition::Left, LEFT)
-            .build_cartesian_2d(0.0..until.as_secs_f64(), 0.0..lanes.len() as f64)
+            .build_cartesian_2d(0.0..until.as_secs_f64(), 0.0..lanes)
             .expect(charts::MEMORY);
         charts::time_axis(&mut chart);
-        let cut = report.faults.iter().filter(|f| f.span.sides.len() > 1);
-        charts::bands_of(&mut chart, cut, until, 0.0, lanes.len() as f64);
-        for (i, (role, what)) in lanes.iter().enumerate() {
-            let floor = (lanes.len() - 1 - i) as f64;
-            let top = i as u32 * LANE;
-            labels.lane(top, role, what);
-            for side in report.sides.iter().filter(|side| side.role == *role) {
-                let steps = steps(side, what);
-                let sum = Share::sum(steps);
-                if sum.of == 0 {
-                    continue;
-                }
-                let width = side.width.as_secs_f64();
-                for (step, share) in steps.iter().enumerate().filter(|(_, s)| s.of > 0) {
-                    let from = side.from.as_secs_f64() + step as f64 * width;
-                    let to = (from + width).min(side.until.as_secs_f64());
-                    let high = floor + BAR * share.ok as f64 / share.of as f64;
-                    let parts = [
-                        (floor, high, charts::OK.mix(0.9)),
-                        (high, floor + BAR, charts::FAIL.mix(0.45)),
-                    ];
-                    for (low, high, colour) in parts.into_iter().filter(|(l, h, _)| h > l) {
-                        let shape = Rectangle::new([(from, high), (to, low)], colour.filled());
-                        chart.draw_series([shape]).expect(charts::MEMORY);
-                    }
-                }
-                let at = chart
-                    .plotting_area()
-                    .map_coordinate(&(side.from.as_secs_f64(), floor + BAR));
-                labels.share(at, &percent(sum.ok, sum.of));
+        charts::bands(&mut chart, &report.faults, until, 0.0, lanes);
+        for (lane, node) in (0..).zip(nodes) {
+            for (steps, floor) in node.steps.iter().zip(FLOORS) {
+                bar(
+                    &mut chart,
+                    steps,
+                    service.step,
+                    lanes - 1.0 - f64::from(lane) + floor,
+                );
             }
+            let x = |at: Nanos| chart.backend_coord(&(at.min(until).as_secs_f64(), 0.0)).0;
+            label(&mut labels, report, &node.name, lane * LANE, x);
         }
         root.present().expect(charts::MEMORY);
     }
-    let name = "Share of successful reads and writes on each side of each partition, over time";
-    Some(charts::themed(&svg, name, &labels.svg))
+    let name = "Share of the reads and writes that each node answered, over time";
+    Some(charts::themed(&svg, name, &labels))
 }
 
-fn steps<'a>(side: &'a crate::SideUseOverTime, what: &str) -> &'a [Share] {
-    match what {
-        "reads" => &side.reads,
-        _ => &side.writes,
-    }
-}
-
-/// The labels of the drawing. No label covers another one.
-#[derive(Default)]
-struct Labels {
-    svg: String,
-    /// The x coordinate of the last label's right end, and that label's y coordinate.
-    last: (i32, i32),
-}
-
-impl Labels {
-    fn lane(&mut self, top: u32, role: &str, what: &str) {
-        let x = LEFT - 8;
-        self.svg.push_str(&format!(
-            "<text class=\"lane\" x=\"{x}\" y=\"{}\" text-anchor=\"end\">{role}</text>\
-             <text class=\"lane\" x=\"{x}\" y=\"{}\" text-anchor=\"end\">{what}</text>\n",
-            top + 16,
-            top + 30
-        ));
-    }
-
-    fn share(&mut self, (x, y): (i32, i32), text: &str) {
-        let width = text.chars().count() as i32 * 7 + 6;
-        let x = x.min((WIDTH - RIGHT) as i32 - width);
-        if self.last.1 == y && x < self.last.0 {
-            return;
+/// Draws the reads, or the writes, of a node. Neighbouring steps that look the same are one rectangle.
+fn bar(chart: &mut Linear<'_>, steps: &[Count], step: Nanos, floor: f64) {
+    let level = |it: &Count| match (it.answered * LEVELS + it.asked / 2).checked_div(it.asked) {
+        Some(0) if it.answered > 0 => Some(1),
+        level => level,
+    };
+    let mut from = 0.0;
+    for alike in steps.chunk_by(|one, next| level(one) == level(next)) {
+        let until = from + alike.len() as f64 * step.as_secs_f64();
+        if let Some(level) = level(&alike[0]) {
+            let high = floor + BAR * level as f64 / LEVELS as f64;
+            let parts = [
+                (floor, high, charts::OK.mix(0.9), level > 0),
+                (high, floor + BAR, charts::FAIL.mix(0.45), level < LEVELS),
+            ];
+            let shapes = parts
+                .into_iter()
+                .filter(|it| it.3)
+                .map(|(low, high, colour, _)| {
+                    Rectangle::new([(from, high), (until, low)], colour.filled())
+                });
+            chart.draw_series(shapes).expect(charts::MEMORY);
         }
-        self.last = (x + width, y);
-        self.svg.push_str(&format!(
-            "<text class=\"share\" x=\"{x}\" y=\"{}\">{text}</text>\n",
-            y - 3
-        ));
+        from = until;
+    }
+}
+
+/// Writes the name of a node, and over each fault the figures of the node's side as a tooltip.
+fn label(svg: &mut String, report: &Report, node: &str, top: u32, x: impl Fn(Nanos) -> i32) {
+    let name: String = node.chars().take(9).collect();
+    let _ = writeln!(
+        svg,
+        "<text class=\"lane\" x=\"{}\" y=\"{}\" text-anchor=\"end\">{}<title>{}</title></text>",
+        LEFT - 8,
+        top + LANE / 2 + 4,
+        markup(&name),
+        markup(node)
+    );
+    for fault in report.faults.iter().take(charts::MAX_FAULTS) {
+        let side = cap::sides(report, fault).find(|it| it.nodes.iter().any(|it| it == node));
+        let Some((side, impact)) = side.zip(report.service.of_fault(fault.span.id)) else {
+            continue;
+        };
+        let figures =
+            cap::accesses(side).map(|(what, it)| format!("{what} {}", cap::share(&it.calls)));
+        let _ = writeln!(
+            svg,
+            "<rect data-fault=\"{}\" x=\"{}\" y=\"{top}\" width=\"{}\" height=\"{LANE}\" fill=\"transparent\"><title>{}\n{} {}: {}</title></rect>",
+            impact.fault.0,
+            x(impact.from),
+            x(impact.until) - x(impact.from),
+            markup(&fault.label),
+            cap::role(&side.role),
+            markup(&side.nodes.join(" ")),
+            figures.join(", ")
+        );
     }
 }

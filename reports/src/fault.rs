@@ -1,16 +1,14 @@
-//! The faults of a run, prepared for a report. For each fault, the report shows what was done, whether a probe confirmed the
-//! effect, and how the clients' calls fared during the fault.
+//! The faults of a run, prepared for a report. For each fault, the report shows what was done, and whether a probe confirmed the
+//! effect.
 
 use checkers::cap::{Role, standings};
-use history::{Nanos, Table, fault::FaultSpan};
+use history::{Nanos, Nodes, fault::FaultSpan};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Counts, OutcomeKind,
     escape::{VALUE, inert},
     number::{grouped, list},
-    overview::Periods,
 };
 
 /// How many faults reached each step: planned, injected, verified and healed.
@@ -38,49 +36,26 @@ impl FaultCounts {
     }
 }
 
-/// The outcomes of calls to a group of nodes while a fault was in force.
-#[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct SideUse {
-    /// The names of the nodes: `n1 n2`.
-    pub nodes: String,
-    /// The part of the cluster that the nodes form: `minority`, `half`, `majority`, `targets`, `others`. Empty if no
-    /// word fits.
-    pub role: &'static str,
-    /// The number of calls that were sent to these nodes during the fault, by outcome.
-    pub counts: Counts,
-}
-
-/// One fault of a run, with its effect on clients.
+/// One fault of a run.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct FaultView {
     /// Everything that was recorded about the fault. All text in it is safe to display (see [`escape`](crate::escape)).
     pub span: FaultSpan,
     /// The short description of the fault: `partition {n1 n2} | {n3 n4 n5}`.
     pub label: String,
-    /// The outcomes of calls during the fault, for each side of a partition, or for the targets and the other nodes.
-    /// Empty if the fault was never in force.
-    pub sides: Vec<SideUse>,
-    /// The time from the healing of the fault until an affected node answered a new call with `ok`. `None` if no affected
-    /// node did. For a partition, the nodes of the smallest side count as affected.
-    pub recovery: Option<Nanos>,
+    /// The sides of a partition, or the targets and the other nodes. Empty if the fault was never in force.
+    sides: Vec<(Vec<String>, Role)>,
 }
 
 impl FaultView {
-    pub(crate) fn new(
-        fault: FaultSpan,
-        history: &dyn Table,
-        periods: Option<&Periods>,
-        groups: &[Vec<String>],
-    ) -> Self {
+    pub(crate) fn new(fault: FaultSpan, nodes: &Nodes, groups: &[Vec<String>]) -> Self {
         let span = clean(fault);
-        let label = span.label();
-        let sides = sides(&span, history, periods, groups);
-        let recovery = recovery(&span, history);
+        let names = Vec::from_iter(nodes.iter().map(|(_, n)| inert(n, VALUE)));
+        let sides = span.injected.map(|_| standings(&span, &names, groups));
         Self {
+            label: span.label(),
+            sides: sides.unwrap_or_default(),
             span,
-            label,
-            sides,
-            recovery,
         }
     }
 
@@ -116,10 +91,10 @@ impl FaultView {
         }
     }
 
-    /// Returns the [role](SideUse::role) of the side that a node was on.
-    pub(crate) fn role_of(&self, node: &str) -> Option<&'static str> {
-        let has = |side: &&SideUse| format!(" {} ", side.nodes).contains(&format!(" {node} "));
-        self.sides.iter().find(has).map(|side| side.role)
+    /// Returns the role of the side that a node was on.
+    pub(crate) fn role_of(&self, node: &str) -> Option<Role> {
+        let mut sides = self.sides.iter();
+        Some(sides.find(|side| side.0.iter().any(|it| it == node))?.1)
     }
 
     /// Returns the effect of the fault on some nodes, in sentences: `n1 was on the minority side.` The text is empty if
@@ -129,8 +104,8 @@ impl FaultView {
         for node in nodes {
             let words = if self.span.sides.len() > 1 {
                 match self.role_of(node) {
-                    Some("minority") => "on the minority side",
-                    Some("majority") => "on the majority side",
+                    Some(Role::Minority) => "on the minority side",
+                    Some(Role::Majority) => "on the majority side",
                     _ => continue,
                 }
             } else if self.span.nodes.contains(node) {
@@ -178,84 +153,4 @@ fn clean(mut f: FaultSpan) -> FaultSpan {
             .push(format!("and {} more", grouped(left_out as u64)));
     }
     f
-}
-
-fn sides(
-    fault: &FaultSpan,
-    history: &dyn Table,
-    periods: Option<&Periods>,
-    groups: &[Vec<String>],
-) -> Vec<SideUse> {
-    let Some(from) = fault.injected else {
-        return Vec::new();
-    };
-    let names = Vec::from_iter(history.nodes().iter().map(|(_, n)| inert(n, VALUE)));
-    let groups = standings(fault, &names, groups);
-    let members: Vec<Vec<bool>> = groups
-        .iter()
-        .map(|(names, _)| {
-            history
-                .nodes()
-                .iter()
-                .map(|(_, n)| names.contains(&inert(n, VALUE)))
-                .collect()
-        })
-        .collect();
-    let until = fault.healed.unwrap_or(Nanos(u64::MAX));
-    let by_node = periods.map_or_else(
-        || by_node(history, from, until),
-        |periods| periods.by_node(from, until),
-    );
-    let counts = members.iter().map(|members| {
-        let of_members = by_node
-            .iter()
-            .zip(members)
-            .filter(|(_, is_member)| **is_member);
-        Counts::sum(of_members.map(|(counts, _)| *counts))
-    });
-    groups
-        .into_iter()
-        .zip(counts)
-        .map(|((names, role), counts)| SideUse {
-            nodes: names.join(" "),
-            role: match role {
-                Role::Minority => "minority",
-                Role::Half => "half",
-                Role::Majority => "majority",
-                Role::Overlapping => "",
-                Role::Targets => "targets",
-                Role::Others => "others",
-            },
-            counts,
-        })
-        .collect()
-}
-
-/// Counts the calls that were made to each node in a period.
-fn by_node(history: &dyn Table, from: Nanos, until: Nanos) -> Vec<Counts> {
-    let mut counts = vec![Counts::default(); history.nodes().iter().len()];
-    for span in history
-        .rows_since(from)
-        .take_while(|span| span.start <= until)
-    {
-        if let Some(counts) = span.node.and_then(|id| counts.get_mut(usize::from(id.0))) {
-            counts.add(OutcomeKind::of(span.outcome));
-        }
-    }
-    counts
-}
-
-fn recovery(fault: &FaultSpan, history: &dyn Table) -> Option<Nanos> {
-    let healed = fault.healed.filter(|_| fault.injected.is_some())?;
-    let minority: Vec<&String> = fault
-        .sides
-        .iter()
-        .min_by_key(|s| s.len())
-        .map_or_else(|| fault.nodes.iter().collect(), |s| s.iter().collect());
-    history
-        .rows_since(healed)
-        .filter(|s| s.outcome.is_ok())
-        .filter(|s| minority.contains(&&inert(history.node_name(s), VALUE)))
-        .find_map(|s| s.end)
-        .map(|end| Nanos(end.0.saturating_sub(healed.0)))
 }

@@ -8,7 +8,7 @@ use std::borrow::Borrow;
 
 use askama::Template;
 use base64::{Engine, engine::general_purpose::STANDARD};
-use checkers::{Harm, cap::Partition};
+use checkers::Harm;
 use history::{ClockReading, Nanos};
 use sha2::{Digest, Sha256};
 
@@ -43,8 +43,6 @@ pub const MAX_DURING: usize = 8;
 pub const MAX_REST: usize = 1_000;
 /// The largest number of faults that the table shows.
 pub const MAX_FAULTS: usize = 500;
-/// The largest number of network partitions whose sides the page compares in a table.
-pub const MAX_PARTITIONS: usize = 50;
 
 /// Returns the page of a run. With a gist, the page begins with that of a finding.
 pub fn page(report: &Report, gist: Option<&Gist>) -> String {
@@ -356,10 +354,6 @@ impl Page<'_> {
         exercised::lines(self.r)
     }
 
-    fn sides(&self, partition: &Partition) -> Vec<cap::SideRow> {
-        cap::rows(partition)
-    }
-
     /// Returns a note about the calls that the explorer leaves out, or `None` if it has all calls.
     fn thinned(&self) -> Option<String> {
         let calls = &self.r.calls;
@@ -399,11 +393,6 @@ impl Page<'_> {
             .map(|(what, n)| format!("{} {what}", grouped(*n)))
             .collect::<Vec<_>>()
             .join(" · ")
-    }
-
-    /// Returns the length of time that one bar covers. The bars are those in the charts that compare the sides of a partition.
-    fn step(&self) -> &Nanos {
-        self.r.sides.first().map_or(&Nanos(0), |side| &side.width)
     }
 
     fn clocks_left_out(&self) -> usize {

@@ -27,19 +27,11 @@ impl Periods {
         self.borders.partition_point(|border| *border <= time)
     }
 
-    /// Counts the calls to each node between two steps of faults.
-    pub(crate) fn by_node(&self, from: Nanos, until: Nanos) -> Vec<Counts> {
-        let end = self.at(until) + usize::from(until == Nanos(u64::MAX));
-        let periods = self.counts.get(self.at(from)..end).unwrap_or_default();
-        let nodes = 0..self.counts[0].len();
-        nodes
-            .map(|node| Counts::sum(periods.iter().map(|counts| counts[node])))
-            .collect()
-    }
-
     /// Counts all calls between two steps of faults.
     pub(crate) fn calls(&self, from: Nanos, until: Nanos) -> u64 {
-        Counts::sum(self.by_node(from, until)).total()
+        let end = self.at(until) + usize::from(until == Nanos(u64::MAX));
+        let periods = self.counts.get(self.at(from)..end).unwrap_or_default();
+        periods.iter().flatten().map(|counts| counts.total()).sum()
     }
 }
 

@@ -1,14 +1,18 @@
 //! The [`Report`]: everything that a report can show about a run, as plain data. The renderers work on this data and never see
 //! the typed operations of the history.
 
-use checkers::{Cause, Caveat, Check, Evidence, Verdict, cap::Card, caveat::Scene};
+use checkers::{
+    Cause, Caveat, Check, Evidence, Verdict,
+    cap::{Card, Service},
+    caveat::Scene,
+};
 use history::{Nanos, Table, fault::FaultSpan};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
     FaultCounts, FaultView, FindingView, LogsView, Matrix, Measures, Packed, Passage, RunMeta,
-    Series, SideUseOverTime, Stats, Window, cap,
+    Series, Stats, Window, cap,
     escape::{DOCUMENT, PROSE, VALUE, inert, inert_lines},
     finding::Run,
     matrix::Known,
@@ -111,12 +115,13 @@ pub struct Report {
     pub series: Series,
     /// The consistency matrix: what was found about each consistency model under each kind of fault.
     pub matrix: Matrix,
-    /// The availability and consistency of each side of each partition, if they were judged; see [`Report::with_cap`].
+    /// The availability and consistency of each side of each partition, if they were judged; see [`Report::with_service`].
     pub cap: Option<Card>,
     /// The lines that the nodes wrote to their logs, if the logs were fetched; see [`Report::with_logs`].
     pub logs: Option<LogsView>,
-    /// The shares of successful reads and writes on each side of each partition, over time; see [`Report::with_sides`].
-    pub sides: Vec<SideUseOverTime>,
+    /// How the nodes served their clients during the faults; see [`Report::with_service`].
+    #[serde(skip)]
+    pub service: Service,
     /// The messages between the processes, if the run simulated their network; see [`Report::with_messages`].
     #[serde(skip)]
     pub messages: Vec<Passage>,
@@ -245,7 +250,7 @@ impl Report {
         }
         let faults: Vec<FaultView> = faults
             .into_iter()
-            .map(|f| FaultView::new(f, history, periods.as_ref(), &groups))
+            .map(|f| FaultView::new(f, history.nodes(), &groups))
             .collect();
         if meta.duration == Nanos(0) && timed {
             meta.duration = until;
@@ -309,7 +314,7 @@ impl Report {
             all_messages: 0,
             measures: Measures::default(),
             logs: None,
-            sides: Vec::new(),
+            service: Service::default(),
             calls: Packed::default(),
             timed,
             meta,
@@ -366,9 +371,10 @@ impl Report {
         self
     }
 
-    /// Adds the availability and consistency of each side of each partition to the report.
-    pub fn with_cap(mut self, card: Card) -> Self {
-        self.cap = Some(cap::clean(card));
+    /// Adds the measured availability to the report, and the CAP card if there is one.
+    pub fn with_service(mut self, service: Service, card: Option<Card>) -> Self {
+        (self.service, self.cap) = (service, card);
+        cap::clean(&mut self);
         self
     }
 

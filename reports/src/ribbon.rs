@@ -1,6 +1,7 @@
 //! Draws a report's chart of faults over time. Each node gets a horizontal strip (a *ribbon*) with a bar for each fault that
 //! affected the node. The chart has the same time axis as the other charts.
 
+use checkers::cap::Role;
 use history::Nanos;
 
 use crate::{
@@ -183,9 +184,9 @@ fn state<'a>(fault: &'a FaultView, node: &str) -> Option<(&'a str, &'static str)
     let span = &fault.span;
     if span.sides.len() > 1 {
         return match fault.role_of(node)? {
-            "majority" => Some(("majority side", "most")),
-            "" => Some(("sees only some nodes", "off")),
-            "others" => None,
+            Role::Majority => Some(("majority side", "most")),
+            Role::Overlapping => Some(("sees only some nodes", "off")),
+            Role::Others => None,
             _ => Some(("cut off", "off")),
         };
     }

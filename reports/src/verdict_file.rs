@@ -3,7 +3,10 @@
 
 use std::{ops::Deref, time::Duration};
 
-use checkers::{Cause, Check, Evidence, Finding, Verdict};
+use checkers::{
+    Cause, Check, Evidence, Finding, Verdict,
+    cap::{Card, Impact},
+};
 use history::Nanos;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -54,6 +57,12 @@ pub struct VerdictFile {
     pub measures: Measures,
     /// How many faults were planned, injected, verified and healed.
     pub faults: FaultCounts,
+    /// How the nodes served their clients during each fault.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub availability: Vec<Impact>,
+    /// What the sides of each shape of partition gave up.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cap: Option<Card>,
     /// The seed of all random decisions of the run, if it is known.
     pub seed: Option<String>,
     /// The duration of the run.
@@ -169,6 +178,8 @@ impl VerdictFile {
             ops: report.stats.counts,
             measures: report.measures,
             faults: report.fault_counts,
+            availability: report.service.faults.clone(),
+            cap: report.cap.clone(),
             seed: report.meta.seed.clone(),
             duration: report.meta.duration,
         }

@@ -161,7 +161,15 @@ mod nightly {
             .judged(&[&run[..], &["--set", "target.serializable=false"]].concat())
             .code(0);
         assert!(read(&shell, "server-settings.txt").contains("--election-timeout=250"));
-        assert!(read(&shell, "report.html").contains("A failover took"));
+        let verdict = shell.record("verdict.json");
+        let shapes = verdict["cap"]["shapes"].as_array().expect("a card");
+        let mut sides = shapes
+            .iter()
+            .flat_map(|it| it["sides"].as_array().expect("sides"));
+        assert!(
+            sides.any(|it| it["writes"]["failover"].is_object()),
+            "{shapes:?}"
+        );
         shell.judged(&[&run[..], &["--fail-fast"]].concat()).code(1);
         shell.schism(&["repro", "latest", "--tries", "3"]).code(1);
     }

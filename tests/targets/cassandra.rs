@@ -23,3 +23,11 @@ fn registers_of_a_cluster_are_linearizable_by_lightweight_transactions() {
     shell.judged(&args).code(0).says("PASS");
     root::assert_nothing_left(shell.path());
 }
+
+#[test]
+#[ignore = "needs root, sshd, nft, java and Cassandra's jars"]
+fn a_node_that_is_cut_off_gives_up_consistency_at_one_and_availability_at_quorum() {
+    let _alone = root::alone(&["java"]);
+    crate::cap::cassandra_at("one");
+    crate::cap::cassandra_at("quorum");
+}

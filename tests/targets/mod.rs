@@ -216,8 +216,8 @@ mod nightly {
         ]);
         assert!(page.section("nodes").contains("nodes/n5/schism-etcd.log"));
         assert!(
-            page.section("time")
-                .contains("Reads and writes on each side of a partition")
+            page.section("consistency")
+                .contains("The service of each node")
         );
         let verdict: Value = serde_json::from_str(&read(&shell, "verdict.json")).expect("JSON");
         let finding = &verdict["findings"][0];

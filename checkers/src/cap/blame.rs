@@ -1,83 +1,134 @@
-//! Assigns each consistency violation to one side of a network partition, for the checker `cap`.
+//! Assigns violations of consistency to the sides of partitions.
+//!
+//! An anomaly is a relation between calls, so this is a convention. These calls of a proof are blamed, if they were made and answered
+//! during a partition:
+//!
+//! - the first such write if a write was lost, or else the proof's last read, or else its last write;
+//! - each write that a side without a majority has acknowledged, because the other sides could not know it.
+//!
+//! A finding proves one violation and only counts the others. So if a run fails, and no proof blames some side that has served, the history is
+//! checked again without the reads of all other sides and times.
 
-use history::{Nanos, Status};
+use std::collections::BTreeSet;
 
-use super::{Cap, Consistency, Use, sides::is_member};
-use crate::{Call, Classified, Finding, Verdict, catalogue};
+use super::{Cap, Consistency, Use, card::Placed, meter::is_answer};
+use crate::{Call, Check, Classified, Finding, Verdict, catalogue};
 
-/// The findings of the consistency checkers. Each finding is stored with the calls that prove it.
+/// The largest number of times that a history is checked again.
+const MOST_CHECKS: usize = 8;
+
+/// The findings so far.
 pub(super) struct Blame<'a> {
-    findings: Vec<(&'a Finding, Vec<Call<'a>>)>,
-    /// Whether at least one consistency checker ran, and every verdict was a pass or a fail.
-    concluded: bool,
+    cap: &'a Cap<'a>,
+    calls: &'a Classified<'a>,
+    findings: Vec<Finding>,
+    /// Whether the whole history has passed.
+    is_clear: bool,
+    /// Whether a part with all writes has.
+    are_writes_clear: bool,
+    checks: usize,
+}
+
+fn use_of(call: &Call<'_>) -> Use {
+    Use::of(call.is_read(), call.changes())
+}
+
+/// Adds the findings of some checks to `findings`. Returns whether there are checks, and all have passed.
+fn take_findings<'a>(
+    checks: impl IntoIterator<Item = &'a Check>,
+    findings: &mut Vec<Finding>,
+) -> bool {
+    let passed = checks.into_iter().map(|check| {
+        if let Verdict::Fail(found) = &check.verdict {
+            findings.extend_from_slice(found);
+        }
+        matches!(check.verdict, Verdict::Pass(_))
+    });
+    passed.reduce(|all, one| all && one).unwrap_or(false)
 }
 
 impl<'a> Blame<'a> {
-    pub(super) fn new(cap: &'a Cap, calls: &'a Classified<'a>) -> Self {
-        let with_calls = |finding: &'a Finding| (finding, calls.find(&finding.witness));
+    pub(super) fn new(cap: &'a Cap<'a>, calls: &'a Classified<'a>) -> Self {
+        let mut findings = Vec::new();
         Self {
-            findings: findings(cap).map(with_calls).collect(),
-            concluded: !cap.judged.is_empty()
-                && cap
-                    .judged
-                    .iter()
-                    .all(|(_, verdict)| !matches!(verdict, Verdict::Unknown(_))),
+            cap,
+            calls,
+            is_clear: take_findings(cap.judged.iter().copied(), &mut findings),
+            are_writes_clear: false,
+            findings,
+            checks: 0,
         }
     }
 
-    /// Returns whether the calls to a group of nodes were consistent during a time window. `member` marks the nodes of the group,
-    /// and `of` selects either the reads or the writes.
-    pub(super) fn consistency(
-        &self,
-        window: (Nanos, Nanos),
-        member: &[bool],
-        of: Use,
-    ) -> Consistency {
-        let mut guilty: Vec<String> = Vec::new();
-        for (finding, calls) in &self.findings {
-            let accused = Self::accused(finding, calls, window);
-            if accused.is_some_and(|(u, span)| u == of && is_member(member, &span)) {
-                guilty.push(finding.title.clone());
-            }
+    /// Judges the reads, or the writes, of some sides.
+    pub(super) fn judge(&mut self, sides: &[Placed<'_>], of: Use) -> Consistency {
+        let has_served = |it: &Placed<'_>| it.1.access(of).availability.serves() == Some(true);
+        let mut codes = self.blamed(sides, of);
+        let mut is_clear = self.is_clear || of == Use::Write && self.are_writes_clear;
+        if codes.is_empty() && !is_clear && sides.iter().any(has_served) {
+            is_clear = self.check_again(if of == Use::Read { sides } else { &[] });
+            codes = self.blamed(sides, of);
         }
-        let untold = self.findings.iter().any(|(finding, _)| finding.more > 0);
-        match guilty.is_empty() {
-            false => Consistency::Violated { findings: guilty },
-            true if untold => Consistency::Unclear,
-            true if self.concluded => Consistency::NoViolation,
-            true => Consistency::NotJudged,
+        match codes.is_empty() {
+            false => Consistency::Violated(codes.into_iter().collect()),
+            true if is_clear => Consistency::NoViolation,
+            true => Consistency::Unknown,
         }
     }
 
-    /// Returns the call that a violation is assigned to. The calls that prove a violation are its witness, and the returned
-    /// call is one of them. The documentation of the parent module describes how the call is chosen.
-    fn accused(
-        finding: &Finding,
-        calls: &[Call<'a>],
-        (from, until): (Nanos, Nanos),
-    ) -> Option<(Use, Call<'a>)> {
-        let inside = |u: Use| {
-            let seen = calls.iter().copied().filter(move |span| {
-                Use::of(span) == u
-                    && !matches!(span.outcome, Status::Fail(_))
-                    && span.start <= until
-                    && span.end.is_none_or(|end| end >= from)
-            });
-            seen.map(move |span| (u, span))
+    /// Checks all writes with the reads of these sides, and keeps the findings. Returns whether they have passed.
+    fn check_again(&mut self, sides: &[Placed<'_>]) -> bool {
+        // Other reads than plain ones, such as those of a queue, cannot be left out.
+        if self.findings.is_empty() || !self.calls.has_contents() || self.checks == MOST_CHECKS {
+            return false;
+        }
+        let Some(check_part) = self.cap.check_part else {
+            return false;
         };
-        let lost = catalogue::is_loss(&finding.code);
-        let write = lost.then(|| inside(Use::Write).min_by_key(|(_, span)| span.invoked));
-        write
-            .flatten()
-            .or_else(|| inside(Use::Read).max_by_key(|(_, span)| span.invoked))
-            .or_else(|| inside(Use::Write).max_by_key(|(_, span)| span.invoked))
+        self.checks += 1;
+        // A workload may compare all reads with its first ones.
+        let first = self.calls.iter().position(|it| use_of(&it) == Use::Write);
+        let part = self.calls.iter().enumerate().filter(|(at, call)| {
+            use_of(call) == Use::Write
+                || Some(*at) < first
+                || self.cap.final_reads.is_some_and(|from| call.start >= from)
+                || sides.iter().any(|side| self.has_answered(*side, call))
+        });
+        let checks = check_part(&Vec::from_iter(part.map(|it| it.1.invoked)));
+        let has_passed = take_findings(&checks, &mut self.findings);
+        self.are_writes_clear |= has_passed;
+        has_passed
+    }
+
+    /// Returns the codes of the findings that are blamed on the reads, or the writes, of these sides.
+    fn blamed(&self, sides: &[Placed<'_>], of: Use) -> BTreeSet<String> {
+        let blamed = self.findings.iter().filter(|finding| {
+            let proof = self.calls.find(&finding.witness);
+            (sides.iter()).any(|side| self.is_blamed(finding, &proof, *side, of))
+        });
+        blamed.map(|it| it.code.clone()).collect()
+    }
+
+    fn is_blamed(&self, finding: &Finding, proof: &[Call<'_>], side: Placed<'_>, of: Use) -> bool {
+        let all = |of: Use| proof.iter().filter(move |it| use_of(it) == of);
+        let writes = || all(Use::Write).filter(|it| is_answered_during(side, it));
+        let lost = writes().filter(|_| catalogue::is_loss(&finding.code));
+        let accused = (lost.min_by_key(|it| it.invoked))
+            .or_else(|| all(Use::Read).max_by_key(|it| it.invoked))
+            .or_else(|| all(Use::Write).max_by_key(|it| it.invoked));
+        let unshared = writes().filter(|_| side.1.role.is_cut_off());
+        (accused.into_iter().chain(unshared))
+            .any(|call| use_of(call) == of && self.has_answered(side, call))
+    }
+
+    /// Returns whether a side has answered a call during its partition.
+    fn has_answered(&self, side: Placed<'_>, call: &Call<'_>) -> bool {
+        let node = self.calls.table.node_name(call);
+        is_answered_during(side, call) && side.1.nodes.iter().any(|it| it == node)
     }
 }
 
-/// Returns all findings of the consistency checkers.
-pub(super) fn findings(cap: &Cap) -> impl Iterator<Item = &Finding> {
-    cap.judged.iter().flat_map(|(_, verdict)| match verdict {
-        Verdict::Fail(findings) => findings.as_slice(),
-        Verdict::Pass(_) | Verdict::Unknown(_) => &[],
-    })
+fn is_answered_during((impact, _): Placed<'_>, call: &Call<'_>) -> bool {
+    let ends_in_time = call.end.is_some_and(|end| end <= impact.until);
+    call.start >= impact.from && ends_in_time && is_answer(call.outcome)
 }

@@ -1,241 +1,319 @@
-//! The result of the checker `cap`: the *CAP card*, a table of what a system gave up during each partition (consistency,
-//! availability, both or neither). Reports display this data.
+//! The *CAP card*: for each shape of partition and each side, what reads and writes gave up. It is an observation, and no proof: in
+//! another run, the system may give up more.
 
-use history::{Nanos, fault::FaultId};
+use std::collections::BTreeMap;
+
+use history::{
+    Index, Nanos,
+    fault::{FaultId, FaultSpan},
+};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::Use;
+use super::{
+    Availability, Count, Impact, Latency, Recovery, Role, Service, Side, Use, blame::Blame,
+};
+use crate::{Cause, Check, Classified, Verdict, findings::evidence};
 
-/// A system's choice between consistency and availability in one run. It is an observation, not a proof: in another run, the
-/// system may give up more.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+/// What a system gave up in one run.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Card {
-    /// The properties that were judged, such as `linearizable`. Empty if none was judged.
+    /// The checks of consistency, such as `linearizable`.
     pub properties: Vec<String>,
-    /// The partitions that were seen to take effect, in the order of their injection.
-    pub partitions: Vec<Partition>,
+    /// The partitions that were seen to take effect, by their shapes.
+    pub shapes: Vec<ShapeRow>,
     /// The number of partitions that were injected but not seen to take effect. The card says nothing about them.
     pub unproven: u64,
-    /// The behaviour without faults.
-    pub normal: Normal,
-    /// A summary of all partitions in one sentence.
-    pub sentence: String,
+    /// The latency of reads while no fault was in force.
+    pub normal_reads: Option<Latency>,
+    /// The same for writes.
+    pub normal_writes: Option<Latency>,
 }
 
-/// One partition.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Partition {
-    /// The number of the fault.
-    pub fault: FaultId,
-    /// The groups of nodes: `{n1 n2} | {n3 n4 n5}`.
-    pub what: String,
-    /// What the sides do not tell.
-    pub cut: history::fault::Cut,
-    /// The time from which the partition was certainly in force.
-    pub from: Nanos,
-    /// The time at which it was healed; `None` if it never was.
-    pub healed: Option<Nanos>,
-    /// Other faults that were in force during the partition. They may have caused some of the observations.
-    pub overlaps: Vec<FaultId>,
-    /// The sides, in the order in which the record of the fault lists them.
-    pub sides: Vec<Side>,
-    /// A description in a few sentences.
-    pub sentence: String,
+/// What partitions must have in common to be counted together.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+pub struct Shape {
+    /// Whether another fault was in force too, which may have caused some of the observations.
+    pub overlapped: bool,
+    /// How the links were cut.
+    pub form: Form,
+    /// The numbers of nodes on the sides, the largest first.
+    pub sizes: Vec<usize>,
+    /// Whether the partition was aimed at the leader.
+    pub isolates_leader: bool,
 }
 
-/// A group of nodes that could still talk to each other.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Side {
-    /// The names of the nodes.
-    pub nodes: Vec<String>,
-    /// The role of this group in the cluster.
-    pub role: Role,
-    /// The results of the reads.
-    pub reads: Access,
-    /// The results of the writes.
-    pub writes: Access,
+/// How a partition has cut the links.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum Form {
+    /// No message passes between the sides.
+    Split,
+    /// Some nodes are on several sides, as in a bridge or a ring.
+    Partial,
+    /// Messages pass in one direction.
+    OneWay,
 }
 
-impl Side {
-    /// Returns the results of the reads, or of the writes.
-    pub fn access(&self, of: Use) -> &Access {
-        match of {
-            Use::Read => &self.reads,
-            Use::Write => &self.writes,
-        }
+impl Form {
+    /// Returns the form of a fault, if it is a partition that was seen to take effect.
+    pub(super) fn of(fault: &FaultSpan, impact: &Impact) -> Option<Self> {
+        (fault.kind == "partition" && fault.took_effect()).then(|| match fault.facts.cut.one_way {
+            true => Self::OneWay,
+            false if impact.sides.iter().any(|it| it.role == Role::Overlapping) => Self::Partial,
+            false => Self::Split,
+        })
     }
 }
 
-/// The role of a side in the cluster.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Role {
-    /// Fewer than half of the nodes.
-    Minority,
-    /// Exactly half of the nodes.
-    Half,
-    /// More than half of the nodes.
-    Majority,
-    /// One of several sides that share nodes, as in a ring or a bridge.
-    Overlapping,
-    /// The nodes targeted by a fault that does not split the cluster into groups, such as a one-way cut of links.
-    Targets,
-    /// All nodes except the targets.
-    Others,
+/// The partitions of one shape.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct ShapeRow {
+    /// The shape.
+    #[serde(flatten)]
+    pub shape: Shape,
+    /// The numbers of the partitions in `faults.jsonl`.
+    pub faults: Vec<FaultId>,
+    /// Their sides, by role.
+    pub sides: Vec<SideRow>,
 }
 
-/// The results of the reads, or of the writes, of one side during a partition.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Access {
-    /// The number of calls that were made.
-    pub tried: u64,
-    /// The number of calls that were answered before the heal.
-    pub accepted: u64,
-    /// The number of calls whose answer did not arrive until after the heal.
-    pub late: u64,
-    /// The number of calls that were refused.
-    pub failed: u64,
-    /// The number of calls with an unknown outcome.
-    pub lost: u64,
-    /// The resulting availability.
-    pub availability: Availability,
-    /// The longest time in which calls were made but none was answered. It is counted from the start of the first of these calls
-    /// to the next answer, or to the heal. Zero if all calls were answered.
-    pub longest_outage: Nanos,
-    /// The time until calls were answered again.
-    pub recovery: Recovery,
-    /// The result of the consistency checkers.
-    pub consistency: Consistency,
-    /// The property that the system gave up.
+/// The sides of one role in the partitions of one shape.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct SideRow {
+    /// The role.
+    pub role: Role,
+    /// What reads gave up.
+    pub reads: Tradeoff,
+    /// What writes gave up.
+    pub writes: Tradeoff,
+}
+
+/// What the reads, or the writes, of such sides gave up.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Tradeoff {
+    /// The conclusion from the fields below.
     pub gave_up: Choice,
+    /// The calls of all these sides.
+    #[serde(flatten)]
+    pub calls: Count,
+    /// The worst availability of a side.
+    pub availability: Availability,
+    /// The number of sides that served their clients at the end.
+    pub serving: u64,
+    /// The number of sides that did not. The others had too few calls, or too little time.
+    pub not_serving: u64,
+    /// The verdict on their answers.
+    pub consistency: Consistency,
+    /// The longest outages of the sides that served again after one, unless they lack a majority.
+    pub failover: Option<Spread>,
+    /// The recoveries of the sides that did not serve at the end, unless another fault came first.
+    pub recovery: Option<Spread>,
+    /// The median of the median latencies of the sides that served.
+    pub latency: Option<Nanos>,
 }
 
-/// The availability of a side during a partition.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Availability {
-    /// No calls were made.
-    NotTried,
-    /// Calls were answered, and no outage was longer than the checker's tolerance (one second by default).
-    Available,
-    /// There was an outage that ended before the heal, for example because of an election.
-    Interrupted,
-    /// Calls were answered at first, and then none until the heal.
-    Stopped,
-    /// No call was answered.
-    Unavailable,
+/// Some times.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Spread {
+    /// Their median.
+    pub median: Nanos,
+    /// The longest.
+    pub longest: Nanos,
 }
 
-/// The time until calls were answered again, counted from the heal.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Recovery {
-    /// The partition was not healed in this run.
-    NotHealed,
-    /// No call was made between the heal and the next fault.
-    NotTried,
-    /// Calls were made between the heal and the next fault, but none was answered.
-    Never {
-        /// The number of these calls.
-        tried: u64,
-    },
-    /// A call that was made after the heal was answered.
-    After {
-        /// The time from the heal to the answer.
-        time: Nanos,
-    },
+impl Spread {
+    fn of(times: impl Iterator<Item = Nanos>) -> Option<Self> {
+        let mut times = Vec::from_iter(times);
+        times.sort_unstable();
+        Some(Self {
+            longest: *times.last()?,
+            median: times[(times.len() - 1) / 2],
+        })
+    }
 }
 
-/// The consistency of a side.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// The verdict on the answers of a side.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Consistency {
-    /// No checker judged the history, or not all of them reached a conclusion.
-    NotJudged,
-    /// No violation was assigned to this side.
+    /// No checker has reached a conclusion, or the run has violations that were only counted, which may be this side's.
+    Unknown,
+    /// No violation is this side's.
     NoViolation,
-    /// No finding was assigned to this side, but the side may still have violations. A finding describes only one violation, and
-    /// merely counts the others of the same kind. So it is unknown on which sides those other violations occurred.
-    Unclear,
-    /// These findings were assigned to this side.
-    Violated {
-        /// The titles of the findings.
-        findings: Vec<String>,
-    },
+    /// The answers are part of violations with these codes.
+    Violated(Vec<String>),
 }
 
-/// The properties that a system was seen to give up.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+/// What a system was seen to give up.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Choice {
-    /// No calls were made.
-    NotTried,
-    /// The system gave up neither property.
+    /// There were too few calls, or too little time, to say.
+    Undecided,
+    /// The side served, and no violation was found.
     Neither,
-    /// The system gave up availability: no call was answered, or the answers stopped until the heal.
+    /// The side did not serve.
     Availability,
-    /// The system gave up consistency: some answers contradict each other.
+    /// Its answers are part of a violation.
     Consistency,
-    /// The system gave up both properties.
+    /// Both.
     Both,
-    /// Calls were answered, but the answers were not judged.
-    Unknown,
+    /// The side served, but nothing shows that it was consistent: its answers were not judged, or it could not know the writes that
+    /// another side took meanwhile.
+    PerhapsConsistency,
 }
 
-impl Choice {
-    /// Returns the choice that follows from the observations.
-    pub(super) fn of(availability: Availability, consistency: &Consistency) -> Self {
-        let gone = match availability {
-            Availability::NotTried => return Self::NotTried,
-            Availability::Available | Availability::Interrupted => false,
-            Availability::Stopped | Availability::Unavailable => true,
+/// A function that checks the calls with these invocations.
+type CheckPart<'a> = &'a dyn Fn(&[Index]) -> Vec<Check>;
+
+/// The checker `cap`.
+pub struct Cap<'a> {
+    /// The faults of the run.
+    pub faults: &'a [FaultSpan],
+    /// Their measured impact.
+    pub service: &'a Service,
+    /// The verdicts of the checkers of consistency.
+    pub judged: Vec<&'a Check>,
+    /// Runs them on a part of the history; `None` if the history is itself only a part of its run.
+    pub check_part: Option<CheckPart<'a>>,
+    /// The beginning of the final reads.
+    pub final_reads: Option<Nanos>,
+}
+
+/// A side, with its partition.
+pub(super) type Placed<'a> = (&'a Impact, &'a Side);
+
+impl Cap<'_> {
+    /// The name of the checker.
+    pub const NAME: &'static str = "cap";
+    /// What it decides.
+    pub const DECIDES: &'static str =
+        "what each side of a partition gave up: consistency or availability";
+    /// The limits of its verdicts.
+    pub const LIMITS: &'static str = "never fails, because giving up either is not a violation; unknown if no call was made during a partition";
+
+    /// Returns the card, or `None` if no partition took effect.
+    pub fn card(&self, calls: &Classified<'_>) -> Option<Card> {
+        let mut shapes: BTreeMap<Shape, Vec<&Impact>> = BTreeMap::new();
+        let mut unproven = 0;
+        for fault in self.faults.iter().filter(|it| it.kind == "partition") {
+            let Some(impact) = self.service.of_fault(fault.id) else {
+                continue;
+            };
+            match self.shape(fault, impact) {
+                Some(shape) => shapes.entry(shape).or_default().push(impact),
+                None => unproven += 1,
+            }
+        }
+        let mut blame = Blame::new(self, calls);
+        let rows = shapes.into_iter().map(|(shape, impacts)| {
+            let mut roles: BTreeMap<Role, Vec<Placed<'_>>> = BTreeMap::new();
+            for impact in &impacts {
+                for side in &impact.sides {
+                    roles.entry(side.role).or_default().push((impact, side));
+                }
+            }
+            // Checking the reads of one side may also show a violation of another side's writes, so all reads come first.
+            let reads = Vec::from_iter(roles.values().map(|sides| blame.judge(sides, Use::Read)));
+            let sides = roles
+                .iter()
+                .zip(reads)
+                .map(|((role, sides), reads)| SideRow {
+                    role: *role,
+                    reads: tradeoff(sides, Use::Read, reads),
+                    writes: tradeoff(sides, Use::Write, blame.judge(sides, Use::Write)),
+                });
+            ShapeRow {
+                sides: sides.collect(),
+                faults: impacts.iter().map(|it| it.fault).collect(),
+                shape,
+            }
+        });
+        let [normal_reads, normal_writes] = self.service.normal;
+        let card = Card {
+            properties: self.judged.iter().map(|it| it.name.clone()).collect(),
+            shapes: rows.collect(),
+            unproven,
+            normal_reads,
+            normal_writes,
         };
-        match (gone, consistency) {
-            (true, Consistency::Violated { .. }) => Self::Both,
-            (true, _) => Self::Availability,
-            (false, Consistency::Violated { .. }) => Self::Consistency,
-            (false, Consistency::NoViolation) => Self::Neither,
-            (false, Consistency::NotJudged | Consistency::Unclear) => Self::Unknown,
-        }
+        (!card.shapes.is_empty()).then_some(card)
     }
 
-    /// Combines the observations of two partitions.
-    pub(super) fn and(self, other: Self) -> Self {
-        use Choice::{Availability, Both, Consistency, Neither, NotTried, Unknown};
-        match (self, other) {
-            (NotTried, one) | (one, NotTried) => one,
-            (Both, _) | (_, Both) => Both,
-            (Availability, Consistency) | (Consistency, Availability) => Both,
-            (Availability, _) | (_, Availability) => Availability,
-            (Consistency, _) | (_, Consistency) => Consistency,
-            (Unknown, _) | (_, Unknown) => Unknown,
-            (Neither, Neither) => Neither,
-        }
+    fn shape(&self, fault: &FaultSpan, impact: &Impact) -> Option<Shape> {
+        let mut sizes = Vec::from_iter(fault.sides.iter().map(Vec::len));
+        sizes.sort_unstable_by(|a, b| b.cmp(a));
+        let mut others = self.faults.iter().filter(|it| it.id != fault.id);
+        Some(Shape {
+            form: Form::of(fault, impact)?,
+            overlapped: others.any(|it| it.overlaps(impact.from, impact.until)),
+            sizes,
+            isolates_leader: fault.facts.cut.isolates_leader,
+        })
     }
 }
 
-/// The behaviour without faults: latency and staleness.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Normal {
-    /// The latency of reads; `None` if none was answered.
-    pub reads: Option<Latency>,
-    /// The latency of writes; `None` if none was answered.
-    pub writes: Option<Latency>,
-    /// The largest staleness of a read, if it was measured.
-    pub staleness: Option<Nanos>,
-    /// The number of findings whose calls were all made while no fault was in force.
-    pub findings: u64,
-    /// A summary in one sentence.
-    pub sentence: String,
+fn tradeoff(sides: &[Placed<'_>], of: Use, consistency: Consistency) -> Tradeoff {
+    let all = || sides.iter().map(|it| it.1.access(of));
+    let serving = |serves| all().filter(move |it| it.availability.serves() == Some(serves));
+    let availability = all().map(|it| it.availability).max();
+    let availability = availability.unwrap_or(Availability::TooFewCalls);
+    let misses_writes = |(impact, side): &Placed<'_>| {
+        let mut others = impact.sides.iter().filter(|it| it.nodes != side.nodes);
+        // Unless it has refused them, another side may have taken writes.
+        side.role.is_cut_off()
+            && others.any(|it| it.writes.availability != Availability::Unavailable)
+    };
+    let gave_up = match (availability.serves(), &consistency) {
+        (Some(false), Consistency::Violated(_)) => Choice::Both,
+        (Some(false), _) => Choice::Availability,
+        (_, Consistency::Violated(_)) => Choice::Consistency,
+        (None, _) => Choice::Undecided,
+        (_, Consistency::NoViolation) if !sides.iter().any(misses_writes) => Choice::Neither,
+        _ => Choice::PerhapsConsistency,
+    };
+    let can_fail_over = sides.iter().all(|it| !it.1.role.is_cut_off());
+    let outages = serving(true).map(|it| it.longest_outage);
+    let down = all().filter(|it| it.availability.serves() != Some(true) && it.longest_outage.0 > 0);
+    Tradeoff {
+        gave_up,
+        calls: Count::sum(all().map(|it| it.calls)),
+        availability,
+        serving: serving(true).count() as u64,
+        not_serving: serving(false).count() as u64,
+        consistency,
+        failover: Spread::of(outages.filter(|it| can_fail_over && it.0 > 0)),
+        recovery: Spread::of(down.filter_map(|it| match it.recovery {
+            Recovery::After { time, disturbed } if !disturbed => Some(time),
+            _ => None,
+        })),
+        latency: Spread::of(serving(true).filter_map(|it| it.latency)).map(|it| it.median),
+    }
 }
 
-/// The latency of some calls.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Latency {
-    /// The number of calls.
-    pub calls: u64,
-    /// The latency that half of the calls did not exceed.
-    pub median: Nanos,
-    /// The latency that 99 percent of the calls did not exceed.
-    pub p99: Nanos,
+impl Card {
+    /// Returns the verdict of the checker.
+    pub fn verdict(&self) -> Verdict {
+        let sides = || self.shapes.iter().flat_map(|it| &it.sides);
+        let reads: u64 = sides().map(|it| it.reads.calls.asked).sum();
+        let writes: u64 = sides().map(|it| it.writes.calls.asked).sum();
+        if reads + writes == 0 {
+            return Verdict::Unknown(Cause {
+                code: "cap/no-calls".to_owned(),
+                text: "no call was made to a known node during a partition".to_owned(),
+                remedy: "raise the rate, make partitions last longer, and bind clients to nodes"
+                    .to_owned(),
+            });
+        }
+        let partitions = self.shapes.iter().map(|it| it.faults.len() as u64).sum();
+        let counts = [
+            ("partitions", partitions),
+            ("reads under partition", reads),
+            ("writes under partition", writes),
+        ];
+        Verdict::Pass(evidence(counts, Vec::new()))
+    }
 }

@@ -1,436 +1,404 @@
-//! Tests of the checker `cap`, which reports whether each side of a partition gave up consistency or availability. The tests use
-//! small histories that are drawn as text.
-
-use std::time::Duration;
+//! Tests of the measurement, the card and the promises, on clusters whose nodes answer as a rule says.
 
 use history::{
-    History, Index, Key, Nanos, Register, RegisterCall, RegisterOp, RegisterReturn, dsl,
+    History, Index, Key, Nanos, NodeId, Nodes, Outcome, Process, Reason, Register, RegisterCall,
+    RegisterOp, RegisterReturn, Span,
     fault::{FaultId, FaultSpan},
 };
 use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 
 use super::*;
-use crate::{
-    Budget, Checker, Classifier, Finding, Linearizable,
-    oracle::{cases, play},
-};
+use crate::{Budget, Check, Checker, Classified, Classifier, Linearizable, Verdict, oracle::cases};
 
-fn classified(history: &History<Register>) -> Classified<'_> {
-    Classifier::new(|call: &RegisterCall| call.op == RegisterOp::Read).classify(history)
+/// What a node does with a call.
+#[derive(Clone, Copy)]
+enum Does {
+    Answer,
+    /// Answers from the data that it had when the partition began.
+    AnswerStale,
+    Refuse,
+    /// Answers at this time.
+    Hold(u64),
+    /// Lets the client wait for five seconds.
+    Ignore,
+    /// The call is not made.
+    Nothing,
+}
+use Does::*;
+
+fn ms(time: u64) -> Nanos {
+    Nanos::from_millis(time)
 }
 
-/// Returns a partition with these sides, such as `n1 n2|n3 n4 n5`. In a drawn history, the time of an event is its column
-/// number, so `from` and `healed` are column numbers too.
+/// Returns 20 seconds in which each of n1, n2 and n3 gets a read and a write of one key every 100 ms. `rule` gets the node's number, the
+/// time in milliseconds, and the use.
+fn history(mut rule: impl FnMut(u16, u64, Use) -> Does) -> History<Register> {
+    let (mut spans, mut value, mut old) = (Vec::new(), None, None);
+    for turn in 0..1200_u64 {
+        let (node, of) = ((turn % 3) as u16, Use::BOTH[turn as usize / 3 % 2]);
+        let start = turn / 6 * 100 + turn % 6 * 10 + 5;
+        old = if start < 2000 { value } else { old };
+        let does = rule(node + 1, start, of);
+        // A write that waits gets a key of its own, so that it contradicts no read.
+        let key = Key::Int(if matches!(does, Answer | AnswerStale) {
+            0
+        } else {
+            turn as i64 + 1
+        });
+        let answer = |seen| match of {
+            Use::Read => Outcome::Ok(RegisterReturn::Value(seen)),
+            Use::Write => Outcome::Ok(RegisterReturn::Done),
+        };
+        let (end, outcome) = match does {
+            Answer => (start + 2, answer(value)),
+            AnswerStale => (start + 2, answer(old)),
+            Refuse => (start + 2, Outcome::Fail(Reason::new("no-leader"))),
+            Hold(until) => (until, answer(None)),
+            Ignore => (start + 5000, Outcome::Info(Reason::new("timeout"))),
+            Nothing => continue,
+        };
+        let op = [RegisterOp::Read, RegisterOp::Write(turn as i64)][of as usize];
+        if let (Answer, RegisterOp::Write(written)) = (does, op) {
+            value = Some(written);
+        }
+        spans.push(Span {
+            call: RegisterCall { key, op },
+            outcome,
+            process: Process(turn as u32),
+            node: Some(NodeId(node)),
+            invoked: Index((start * 4096 + turn) as u32),
+            completed: Some(Index((end * 4096 + 2048 + turn) as u32)),
+            start: ms(start),
+            end: Some(ms(end)),
+        });
+    }
+    History::of_spans(Nodes::new(["n1", "n2", "n3"]), spans)
+}
+
+fn classified(history: &History<Register>) -> Classified<'_> {
+    let classifier = Classifier::<Register> {
+        changes: |call| call.op != RegisterOp::Read,
+        holds: Some(|_, _| None),
+        ..Classifier::new(|call: &RegisterCall| call.op == RegisterOp::Read)
+    };
+    classifier.classify(history)
+}
+
+/// Returns a partition with these sides, such as `n1 n2|n3`. The times are milliseconds.
 fn cut(id: u32, sides: &str, from: u64, healed: Option<u64>) -> FaultSpan {
     let names = |side: &str| side.split_whitespace().map(str::to_owned).collect();
     FaultSpan {
         id: FaultId(id),
         kind: "partition".to_owned(),
         what: sides.to_owned(),
-        nodes: Vec::new(),
         sides: sides.split('|').map(names).collect(),
-        injected: Some(Nanos(from)),
-        began: Nanos(from),
+        injected: Some(ms(from)),
+        began: ms(from),
         verified: Some((true, String::new())),
-        healed: healed.map(Nanos),
-        heal_verified: None,
+        healed: healed.map(ms),
         ..FaultSpan::default()
     }
 }
 
-fn drawn(drawing: &str) -> History<Register> {
-    dsl::parse(drawing).expect("a drawing")
+/// Returns the partition that cuts n1 off from second 2 to second 10.
+fn usual() -> FaultSpan {
+    cut(1, "n1|n2 n3", 2000, Some(10_000))
 }
 
-/// Judges a history for linearizability, and returns its card: the report of what the system gave up during partitions. Time is
-/// measured in columns of the drawing. A period without an answer is an outage if it lasts more than twenty columns.
-fn card(drawing: &str, faults: Vec<FaultSpan>) -> Card {
-    let history = drawn(drawing);
-    let verdict = Linearizable::default().check(&history, Budget::default());
-    judge(faults, verdict).card(&classified(&history))
+fn kill(from: u64, until: u64) -> FaultSpan {
+    FaultSpan {
+        kind: "kill".to_owned(),
+        sides: Vec::new(),
+        nodes: vec!["n2".to_owned()],
+        ..cut(2, "", from, Some(until))
+    }
 }
 
-fn judge(faults: Vec<FaultSpan>, verdict: Verdict) -> Cap {
-    Cap::default()
-        .faults(faults)
-        .judged("linearizable", verdict)
-        .tolerance(Duration::from_nanos(20))
+/// Returns a history in which the rule holds during the usual partition, and all calls are answered outside it.
+fn during(rule: impl Fn(u16, u64, Use) -> Does) -> History<Register> {
+    history(|node, at, of| match at {
+        2000..10_000 => rule(node, at, of),
+        _ => Answer,
+    })
 }
 
-/// Returns what each side of the first partition gave up, as a pair: the choice for reads, and the choice for writes.
-fn choices(card: &Card) -> Vec<(Choice, Choice)> {
-    let sides = card.partitions[0].sides.iter();
-    sides.map(|s| (s.reads.gave_up, s.writes.gave_up)).collect()
+fn check(history: &History<Register>) -> Vec<Check> {
+    vec![Check {
+        name: "linearizable".to_owned(),
+        decides: String::new(),
+        verdict: Linearizable::default().check(history, Budget::default()),
+        took: Default::default(),
+    }]
+}
+
+fn card(history: &History<Register>, faults: &[FaultSpan]) -> Option<Card> {
+    let (calls, checks) = (classified(history), check(history));
+    let cap = Cap {
+        faults,
+        service: &Meter::measure(&calls, faults, &[]),
+        judged: checks.iter().collect(),
+        check_part: Some(&|calls| check(&history.part(calls))),
+        final_reads: None,
+    };
+    cap.card(&calls)
+}
+
+/// Returns what reads and writes gave up under the usual partition, first on the majority side.
+fn choices(history: &History<Register>) -> Vec<[Choice; 2]> {
+    let card = card(history, &[usual()]).unwrap();
+    let sides = card.shapes[0].sides.iter();
+    sides
+        .map(|it| [it.reads.gave_up, it.writes.gave_up])
+        .collect()
+}
+
+fn sides(history: &History<Register>, faults: &[FaultSpan]) -> Vec<Side> {
+    let mut service = Meter::measure(&classified(history), faults, &[]);
+    service.faults.swap_remove(0).sides
+}
+
+const NEITHER: [Choice; 2] = [Choice::Neither; 2];
+const UNAVAILABLE: [Choice; 2] = [Choice::Availability; 2];
+
+#[test]
+fn a_leader_that_holds_its_calls_until_the_healing_is_unavailable() {
+    for does in [Hold(10_040), Refuse, Ignore] {
+        let history = during(|node, _, _| if node == 1 { does } else { Answer });
+        assert_eq!(choices(&history), [NEITHER, UNAVAILABLE]);
+        let writes = &sides(&history, &[usual()])[0].writes;
+        assert_eq!((writes.calls.asked, writes.calls.answered), (80, 0));
+        assert_eq!(writes.longest_outage, ms(10_000 - 2035));
+        let (time, disturbed) = (ms(37), false);
+        assert_eq!(writes.recovery, Recovery::After { time, disturbed });
+    }
 }
 
 #[test]
-fn a_minority_that_refuses_gave_up_availability_and_nothing_else() {
-    let history = "
-        p0@n1: |-write x 1-|  |-read x fail:no-leader-|     |-write x 9 fail:no-leader-|     |-read x fail:no-leader-|                                |-write x 3-|
-        p1@n2:                |-write x 2-|  |-read x -> 2-|       |-read x -> 2-|  |-write x 4-|                    |-read x -> 4-|";
-    let card = card(history, vec![cut(1, "n1|n2 n3", 28, Some(138))]);
-    use Choice::{Availability as A, Neither};
-    assert_eq!(choices(&card), [(A, A), (Neither, Neither)]);
-    let minority = &card.partitions[0].sides[0];
-    assert_eq!(minority.role, Role::Minority);
+fn a_failover_counts_from_the_cut_if_calls_already_wait() {
+    let history = history(|node, at, _| match (node, at) {
+        (_, 1900..2000) => Hold(3100),
+        (1, 2000..10_000) => Refuse,
+        (_, 2000..3100) => Nothing,
+        _ => Answer,
+    });
+    let card = card(&history, &[usual()]).unwrap();
+    let writes = &card.shapes[0].sides[0].writes;
+    assert_eq!(writes.availability, Availability::Interrupted);
+    assert_eq!(writes.failover.unwrap().longest, ms(1100));
     assert_eq!(
-        (
-            minority.reads.tried,
-            minority.reads.accepted,
-            minority.reads.failed
-        ),
-        (2, 0, 2)
-    );
-    assert_eq!(minority.reads.recovery, Recovery::NotTried);
-    assert!(matches!(minority.writes.recovery, Recovery::After { time } if time.0 > 0));
-    assert_eq!(minority.writes.availability, Availability::Unavailable);
-    assert_eq!(
-        card.sentence,
-        "Observed under a partition: the minority gave up availability; the majority gave up neither consistency nor \
-         availability, as far as observed."
+        (writes.gave_up, writes.latency),
+        (Choice::Neither, Some(ms(2)))
     );
 }
 
 #[test]
-fn a_minority_that_goes_on_reading_gave_up_consistency_for_reads() {
-    let history = "
-        p0@n1: |-write x 1-|                                  |-read x -> 1-|    |-read x -> 1-|
-        p1@n2:                  |-write x 2-|  |-read x -> 2-|";
-    let card = card(history, vec![cut(1, "n1|n2 n3", 22, Some(150))]);
-    use Choice::{Consistency as C, Neither, NotTried};
-    assert_eq!(choices(&card), [(C, NotTried), (Neither, Neither)]);
-    assert_eq!(
-        card.partitions[0].sides[0].reads.consistency,
-        Consistency::Violated {
-            findings: vec!["stale read on key x".to_owned()]
+fn stale_reads_of_the_minority_are_found_although_the_proof_of_the_run_is_an_earlier_one() {
+    let stale = |at| {
+        history(move |node, time, of| match (node, time, of) {
+            (1, 2000..10_000, Use::Write) => Refuse,
+            (1, 2000..10_000, Use::Read) => AnswerStale,
+            _ => Answer,
+        })
+        .into_spans()
+        .into_iter()
+        .map(move |mut span| {
+            if span.start == ms(at) {
+                span.outcome = Outcome::Ok(RegisterReturn::Value(None));
+            }
+            span
+        })
+    };
+    for earlier in [0, 1015] {
+        let history = History::of_spans(Nodes::new(["n1", "n2", "n3"]), stale(earlier).collect());
+        let minority = [Choice::Consistency, Choice::Availability];
+        assert_eq!(choices(&history), [NEITHER, minority], "{earlier}");
+    }
+}
+
+#[test]
+fn a_side_that_misses_the_writes_of_another_is_never_neither() {
+    let perhaps = [Choice::PerhapsConsistency; 2];
+    assert_eq!(choices(&during(|_, _, _| Answer)), [NEITHER, perhaps]);
+    // A primary whose replicas are cut off misses nothing.
+    let alone = during(|node, _, _| if node == 1 { Answer } else { Refuse });
+    assert_eq!(choices(&alone), [UNAVAILABLE, NEITHER]);
+}
+
+#[test]
+fn a_few_calls_or_a_short_partition_decide_nothing() {
+    let rare = during(|_, at, _| if at < 2200 { Ignore } else { Nothing });
+    assert_eq!(choices(&rare), [[Choice::Undecided; 2]; 2]);
+    let silent = during(|_, _, _| Refuse);
+    let of = |healed| {
+        let sides = sides(&silent, &[cut(1, "n1|n2 n3", 2000, Some(healed))]);
+        Vec::from_iter(sides.iter().map(|it| it.writes.availability))
+    };
+    use Availability::{TooShort, Unavailable};
+    assert_eq!(of(2800), [TooShort, TooShort]);
+    assert_eq!(of(4000), [Unavailable, TooShort]);
+    assert_eq!(of(8000), [Unavailable, Unavailable]);
+
+    let nobody = card(&during(|_, _, _| Nothing), &[usual()]).unwrap();
+    assert!(matches!(nobody.verdict(), Verdict::Unknown(it) if it.code == "cap/no-calls"));
+    let unseen = FaultSpan {
+        verified: None,
+        ..usual()
+    };
+    assert_eq!(card(&silent, &[unseen]), None);
+}
+
+#[test]
+fn a_side_that_answers_some_calls_gave_up_availability_unless_it_always_does_so() {
+    let third = |node, at: u64| {
+        if node == 2 && !(at / 100).is_multiple_of(3) {
+            Refuse
+        } else {
+            Answer
         }
+    };
+    let availability = |history| sides(&history, &[usual()])[1].writes.availability;
+    assert_eq!(
+        availability(during(|node, at, _| third(node, at))),
+        Availability::Partial
     );
     assert_eq!(
-        card.partitions[0].sentence,
-        "The minority {n1}: all 2 reads were answered (stale read on key x); no writes were tried. For reads it \
-         gave up consistency. The majority {n2 n3}: the only read was answered; the only write was answered. It gave \
-         up neither consistency nor availability, as far as observed."
+        availability(history(|node, at, _| third(node, at))),
+        Availability::Available
     );
 }
 
 #[test]
-fn a_lost_write_is_attributed_to_the_side_that_accepted_it() {
-    let history = drawn(
-        "
-        p0@n1:                  |-write x 2-|
-        p1@n2: |-write x 1-|                                   |-read x -> 1-|",
+fn a_recovery_amid_other_faults_is_measured_but_not_charged_to_the_partition() {
+    let history = history(|node, at, _| match (node, at) {
+        (1, 2000..11_600) => Refuse,
+        _ => Answer,
+    });
+    let faults = [usual(), kill(10_500, 12_000)];
+    let (time, disturbed) = (ms(1607), true);
+    assert_eq!(
+        sides(&history, &faults)[0].reads.recovery,
+        Recovery::After { time, disturbed }
     );
-    let lost = Finding {
-        title: "lost write on key x".to_owned(),
-        property: "linearizable".to_owned(),
-        explanation: String::new(),
-        witness: vec![Index(2), Index(4)],
-        from: Nanos(30),
-        until: Nanos(70),
-        ..Finding::new("lost-write")
+    let recovery = |faults| {
+        card(&history, faults).unwrap().shapes[0].sides[1]
+            .reads
+            .recovery
     };
-    let faults = vec![cut(1, "n1|n2 n3", 20, Some(50))];
-    let card = judge(faults.clone(), Verdict::Fail(vec![lost.clone()])).card(&classified(&history));
-    use Choice::{Consistency as C, NotTried};
-    assert_eq!(choices(&card), [(NotTried, C), (NotTried, NotTried)]);
-    // A stale read is assigned to the side that answered the read.
-    let more = Finding {
-        more: 3,
-        code: "stale-read".to_owned(),
-        ..lost
-    };
-    let faults = vec![cut(1, "n1|n2 n3", 60, Some(90))];
-    let card = judge(faults, Verdict::Fail(vec![more])).card(&classified(&history));
-    assert_eq!(choices(&card), [(NotTried, NotTried), (C, NotTried)]);
+    assert_eq!(recovery(&faults), None);
+    assert_eq!(recovery(&faults[..1]).unwrap().median, time);
 }
 
 #[test]
-fn a_side_without_clients_is_not_tried_and_never_unavailable() {
-    let history = "p1@n2: |-write x 1-|   |-read x -> 1-|  |-write x 2-|";
-    let faults = vec![
-        cut(1, "n1|n2 n3", 0, Some(90)),
-        cut(2, "n1 n3|n2", 95, None),
+fn partitions_are_grouped_by_shape() {
+    let faults = [
+        cut(1, "n1|n2 n3", 1000, Some(3000)),
+        kill(2000, 2500),
+        cut(3, "n1 n3|n2", 4000, Some(6000)),
+        cut(4, "n3|n1 n2", 7000, Some(9000)),
+        cut(5, "n1 n2|n2 n3", 10_000, None),
     ];
-    let card = card(history, faults.clone());
-    for side in card.partitions.iter().flat_map(|p| &p.sides) {
-        if !side.nodes.contains(&"n2".to_owned()) {
-            assert_eq!(side.reads.availability, Availability::NotTried);
-            assert_eq!(side.writes.gave_up, Choice::NotTried);
-            assert_eq!(side.writes.longest_outage, Nanos(0));
-        }
-    }
-    assert!(
-        card.partitions[0]
-            .sentence
-            .starts_with("The minority {n1}: no reads were tried; no writes were tried.")
-    );
-    assert_eq!(
-        card.partitions[1].sides[1].reads.recovery,
-        Recovery::NotHealed
-    );
-    let nobody = Cap::default().faults(vec![cut(1, "n1|n3", 0, Some(90))]);
-    match nobody.check(&classified(&drawn(history))) {
-        Verdict::Unknown(cause) => assert_eq!(cause.code, "cap/no-calls"),
-        other => panic!("{other:?}"),
-    }
+    let card = card(&history(|_, _, _| Answer), &faults).unwrap();
+    let rows = card.shapes.iter().map(|it| {
+        let asked = it.sides.iter().map(|side| side.reads.calls.asked);
+        (
+            it.shape.form,
+            it.shape.overlapped,
+            it.faults.len(),
+            Vec::from_iter(asked),
+        )
+    });
+    let expected = [
+        (Form::Split, false, 2, vec![80, 40]),
+        (Form::Partial, false, 1, vec![300]),
+        (Form::Split, true, 1, vec![40, 20]),
+    ];
+    assert_eq!(Vec::from_iter(rows), expected);
 }
 
 #[test]
-fn a_side_is_interrupted_if_it_answers_again_and_stopped_if_it_does_not() {
-    // The partition lasts from column 10 to column 130. An answer counts only if it arrives during the partition.
-    let of = |line: &str| {
-        let history = drawn(&format!("p0@n1: {line}"));
-        let cap = judge(
-            vec![cut(1, "n1|n2 n3", 10, Some(130))],
-            Verdict::Pass(Evidence::default()),
+fn a_promise_fails_on_a_longer_outage_unless_another_fault_explains_it() {
+    let judged = |back: u64, faults: &[FaultSpan]| {
+        let history = during(
+            |node, at, of| match node == 1 || at < back && of == Use::Write {
+                true => Refuse,
+                false => Answer,
+            },
         );
-        let access = cap.card(&classified(&history)).partitions[0].sides[0]
-            .writes
-            .clone();
-        (access.availability, access.gave_up, access.longest_outage.0)
+        let service = Meter::measure(&classified(&history), faults, &[]);
+        let (majority, partial) = (Some(ms(3000)), None);
+        Progress { majority, partial }.judge(faults, &service)
     };
-    use Availability::*;
-    use Choice::{Availability as A, Neither};
-    assert_eq!(
-        of("   |-write x 1-| |-write x 2-|"),
-        (Available, Neither, 0)
-    );
-    assert_eq!(
-        of("   |-write x 1 fail-| |-write x 2-|"),
-        (Interrupted, Neither, 31)
-    );
-    assert_eq!(of("   |-write x 1-| |-write x 2 fail-|"), (Stopped, A, 106));
-    assert_eq!(
-        of("   |-write x 1 fail-| |-write x 2 fail-|"),
-        (Unavailable, A, 120)
-    );
-    assert_eq!(
-        of("   |-cas x [1,2] fail:cas-mismatch-|"),
-        (Available, Neither, 0)
-    );
-    // The answer arrives only after the partition has healed.
-    let held = format!("   |-write x 1{}-|", "-".repeat(130));
-    assert_eq!(of(&held), (Unavailable, A, 120));
-    // A call that began before the partition is ignored.
-    assert_eq!(of("|-write x 1 fail-|"), (NotTried, Choice::NotTried, 0));
-}
-
-#[test]
-fn recovery_is_unknown_if_no_call_follows_the_heal() {
-    let history = "p0@n1:     |-write x 1 fail-|  |-read x fail-|";
-    let healed = card(history, vec![cut(1, "n1|n2 n3", 5, Some(500))]);
-    let side = &healed.partitions[0].sides[0];
-    assert_eq!(side.writes.recovery, Recovery::NotTried);
-    assert!(
-        side.writes.longest_outage.0 > 400,
-        "the outage must last until the partition heals: {side:?}"
-    );
-    assert!(
-        healed.partitions[0]
-            .sentence
-            .contains("No writes were tried after healing.")
-    );
-    let never = card(history, vec![cut(1, "n1|n2 n3", 5, None)]);
-    assert_eq!(
-        never.partitions[0].sides[0].writes.recovery,
-        Recovery::NotHealed
-    );
-    assert!(
-        never.partitions[0]
-            .sentence
-            .ends_with("This run did not heal it.")
-    );
-}
-
-#[test]
-fn calls_after_the_next_fault_do_not_count_as_recovery() {
-    let history = "
-        p0@n1:    |-write x 1 fail-|            |-write x 2 fail-|     |-write x 3-|
-        p1@n2:    |-write y 1-|                 |-write y 2-|          |-write y 3-|";
-    let mut kill = cut(2, "", 70, Some(75));
-    kill.kind = "kill".to_owned();
-    kill.sides.clear();
-    kill.nodes = vec!["n1".to_owned()];
-    let card = card(history, vec![cut(1, "n1|n2 n3", 5, Some(35)), kill.clone()]);
-    let recovery = |at: usize| card.partitions[0].sides[at].writes.recovery;
-    assert_eq!(recovery(0), Recovery::Never { tried: 1 });
-    assert!(matches!(recovery(1), Recovery::After { .. }));
-    assert!(card.partitions[0].overlaps.is_empty());
-    assert_eq!(card.partitions.len(), 1, "a kill is not a partition");
-
-    kill.began = Nanos(20);
-    kill.injected = Some(Nanos(20));
-    let card = self::card(history, vec![cut(1, "n1|n2 n3", 5, Some(35)), kill]);
-    assert_eq!(card.partitions[0].overlaps, [FaultId(2)]);
-    assert!(
-        card.partitions[0]
-            .sentence
-            .ends_with("may have caused some of this.")
-    );
-}
-
-#[test]
-fn overlapping_partitions_and_sides_are_reported_separately() {
-    let history = "
-        p0@n1:    |-write x 1 fail-|
-        p1@n2:    |-write y 1-|
-        p2@n3:    |-write z 1 fail-|";
-    let ring = cut(1, "n1 n2|n2 n3|n3 n1", 5, Some(60));
-    let card = card(history, vec![ring, cut(2, "n1|n2 n3", 8, Some(50))]);
-    let of = |at: usize| -> Vec<(u64, u64)> {
-        let sides = card.partitions[at].sides.iter();
-        sides.map(|s| (s.writes.tried, s.writes.accepted)).collect()
+    assert_eq!(judged(4900, &[usual()]).word(), "pass");
+    let Verdict::Fail(found) = judged(5100, &[usual()]) else {
+        panic!("an outage of 3.1 s has passed");
     };
-    assert_eq!(of(0), [(2, 1), (2, 1), (2, 0)]);
-    assert_eq!(of(1), [(1, 0), (2, 1)]);
-    assert!(
-        card.partitions[0]
-            .sides
-            .iter()
-            .all(|s| s.role == Role::Overlapping)
-    );
-    assert_eq!(card.partitions[0].overlaps, [FaultId(2)]);
-    assert_eq!(card.partitions[1].overlaps, [FaultId(1)]);
-}
-
-#[test]
-fn a_cut_in_one_direction_has_targets_and_others() {
-    let mut one_way = cut(1, "", 5, Some(60));
-    one_way.sides = vec![vec!["n1".to_owned(), "n2".to_owned()]];
-    one_way.nodes = vec!["n1".to_owned()];
-    let card = card(
-        "p0@n1:    |-write x 1-|\np1@n2:    |-write y 1-|",
-        vec![one_way],
-    );
-    let sides: Vec<_> = card.partitions[0]
-        .sides
-        .iter()
-        .map(|s| (s.role, s.writes.tried))
-        .collect();
-    assert_eq!(sides, [(Role::Targets, 1), (Role::Others, 1)]);
-}
-
-#[test]
-fn the_verdict_is_unknown_if_no_partition_took_effect() {
-    let history = drawn("p0@n1: |-write x 1-| |-read x -> 1-|");
-    let mut unseen = cut(1, "n1|n2", 0, Some(50));
-    unseen.verified = Some((false, "all probes crossed".to_owned()));
-    for (faults, unproven) in [(vec![], 0), (vec![unseen], 1)] {
-        let cap = judge(faults, Verdict::Pass(Evidence::default()));
-        assert_eq!(cap.card(&classified(&history)).unproven, unproven);
-        match cap.check(&classified(&history)) {
-            Verdict::Unknown(cause) => assert_eq!(cause.code, "cap/no-partition"),
-            other => panic!("{other:?}"),
-        }
-    }
-}
-
-#[test]
-fn giving_something_up_is_no_violation() {
-    let history = drawn("p0@n1:     |-write x 1 fail-|  |-read x fail-|");
-    let cap = judge(
-        vec![cut(1, "n1|n2 n3", 5, Some(90))],
-        Verdict::Pass(Evidence::default()),
-    );
-    let Verdict::Pass(evidence) = cap.check(&classified(&history)) else {
-        panic!("not a pass");
-    };
-    let counts: Vec<u64> = evidence.counts.iter().map(|(_, n)| *n).collect();
-    assert_eq!(counts, [1, 1, 1]);
-}
-
-#[test]
-fn the_normal_case_is_measured_where_no_fault_was_in_force() {
-    let history = "
-        p0@n1: |-write x 1-|             |-write x 2--------------------------------------|   |-read x -> 2-|";
-    let card = card(history, vec![cut(1, "n1|n2 n3", 35, Some(70))]);
-    let writes = card.normal.writes.expect("a write");
+    assert_eq!((found[0].from, found[0].until), (ms(2045), ms(5147)));
+    assert_eq!(judged(10_000, &[usual()]).word(), "fail");
+    // A kill excuses its own time, and no more.
+    assert_eq!(judged(8000, &[usual(), kill(2500, 6000)]).word(), "unknown");
+    assert_eq!(judged(9500, &[usual(), kill(2500, 6000)]).word(), "fail");
+    // Neither a partition that is too short nor one of another form shows anything.
     assert_eq!(
-        (writes.calls, writes.median, writes.p99),
-        (1, Nanos(12), Nanos(12))
+        judged(10_000, &[cut(1, "n1|n2 n3", 2000, Some(4000))]).word(),
+        "unknown"
     );
-    assert_eq!(card.normal.reads.expect("a read").calls, 1);
     assert_eq!(
-        card.normal.sentence,
-        "While no fault was active, half of the reads took no longer than 0 µs, 99 % no longer than 0 µs; half of \
-         the writes took no longer than 0 µs, 99 % no longer than 0 µs. No violation was found during that time."
+        judged(0, &[cut(1, "n1 n2|n2 n3", 2000, Some(9000))]).word(),
+        "unknown"
     );
 }
 
 #[test]
-fn numbers_add_up_whatever_the_history_and_the_partition() {
-    for seed in 0..cases(100) {
+fn the_single_pass_agrees_with_the_definitions() {
+    for seed in 0..cases(30) {
         let mut rng = Pcg64Mcg::seed_from_u64(seed);
-        let mut value = 0;
-        let history = play::<Register, _>(
-            &mut rng,
-            (4, 60),
-            |rng, _| {
-                value += 1;
-                let op = match rng.random_bool(0.5) {
-                    true => RegisterOp::Read,
-                    false => RegisterOp::Write(value),
-                };
-                let key = Key::Int(rng.random_range(0..3));
-                RegisterCall { key, op }
-            },
-            |rng, call| match call.op {
-                _ if rng.random_bool(0.3) => None,
-                RegisterOp::Read => Some(RegisterReturn::Value(None)),
-                _ => Some(RegisterReturn::Done),
-            },
-        );
-        let from = rng.random_range(0..80_000_000);
-        let until = from + rng.random_range(0..80_000_000);
-        // Each of n1 to n4 has one client. No client talks to n9.
-        let fault = cut(1, "n1 n2|n3 n4|n9", from, Some(until));
-        let cap = judge(vec![fault], Verdict::Pass(Evidence::default()));
-        let card = cap.card(&classified(&history));
-        let inside = |span: &&history::Span<Register>| (from..=until).contains(&span.start.0);
-        let made = history.spans().iter().filter(inside).count() as u64;
-        let sides = &card.partitions[0].sides;
-        let all = || sides.iter().flat_map(|s| [&s.reads, &s.writes]);
-        assert_eq!(all().map(|a| a.tried).sum::<u64>(), made, "seed {seed}");
-        for access in all() {
-            let parts = access.accepted + access.late + access.failed + access.lost;
-            assert_eq!(access.tried, parts, "seed {seed}");
+        let history = history(|_, at, _| match rng.random_range(0..12) {
+            0 => Answer,
+            1 => Hold(at + rng.random_range(1..3000)),
+            2 => Refuse,
+            3 => Ignore,
+            _ => Nothing,
+        });
+        let faults = Vec::from_iter((0..4).map(|id| {
+            let from = rng.random_range(0..18_000);
+            cut(id, "n1|n2 n3", from, Some(from + rng.random_range(0..6000)))
+        }));
+        for impact in Meter::measure(&classified(&history), &faults, &[]).faults {
+            let (from, until) = (impact.from, impact.until);
+            let open = Vec::from_iter(history.spans().iter().filter(|it| {
+                let is_own = it.node != Some(NodeId(0)) && it.call.op == RegisterOp::Read;
+                is_own && it.start <= until && it.end >= Some(from)
+            }));
+            let answered = open.iter().filter(|it| it.outcome.status().is_ok());
+            let mut answers = Vec::from_iter(answered.filter_map(|it| it.end));
+            answers.retain(|it| *it <= until);
+            answers.sort_unstable();
+            let borders = [&[from], &answers[..], &[until]].concat();
+            let gaps = borders.windows(2).filter_map(|gap| {
+                let is_answer = |it: &Span<Register>| it.outcome.status().is_ok() && gap[0] != from;
+                let later = open
+                    .iter()
+                    .filter(|it| it.end > Some(gap[0]) || it.end == Some(gap[0]) && !is_answer(it));
+                Some(
+                    gap[1]
+                        .0
+                        .saturating_sub(later.map(|it| it.start).min()?.max(gap[0]).0),
+                )
+            });
+            let longest = gaps.filter(|it| *it >= ms(50).0).max().unwrap_or(0);
+            let reads = &impact.sides[1].reads;
             assert_eq!(
-                access.tried == 0,
-                access.availability == Availability::NotTried,
+                (
+                    reads.calls.asked,
+                    reads.calls.answered,
+                    reads.longest_outage.0
+                ),
+                (open.len() as u64, answers.len() as u64, longest),
                 "seed {seed}"
             );
-            assert_eq!(access.tried == 0, access.gave_up == Choice::NotTried);
-            assert!(access.longest_outage.0 <= until - from, "seed {seed}");
         }
-        assert_eq!(sides[2].reads.tried + sides[2].writes.tried, 0);
     }
-}
-
-#[test]
-fn the_card_times_a_failover_and_tells_under_which_partial_cuts_writes_went_on() {
-    let said = |writes: &str, what: &str, sides: &str| {
-        let fault = FaultSpan {
-            facts: history::fault::Facts {
-                cut: history::fault::Cut {
-                    one_way: what == "one way",
-                    isolates_leader: what == "leader",
-                },
-                ..Default::default()
-            },
-            ..cut(1, sides, 2, Some(90))
-        };
-        card(
-            &format!("p0@n2:    |-write x 1 fail:no-leader-| {writes}"),
-            vec![fault],
-        )
-        .sentence
-    };
-    assert!(said("|-write x 2-|", "leader", "n1|n2 n3").contains("A failover took"));
-    assert!(!said("|-write x 2-|", "", "n1|n2 n3").contains("failover"));
-    assert!(!said("", "leader", "n1|n2 n3").contains("failover"));
-    assert!(said("|-write x 2-|", "", "n1 n2|n2 n3").ends_with("under 1 of 1 partial cuts."));
-    assert!(said("", "one way", "n1|n2 n3").ends_with("under 0 of 1 one-way cuts."));
 }
 
 #[test]

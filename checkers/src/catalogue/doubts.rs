@@ -44,11 +44,6 @@ pub(super) const DOUBTS: &[Doubt] = &[
         remedy: "raise the rate, make partitions last longer, and bind clients to nodes",
     },
     Doubt {
-        code: "cap/no-partition",
-        words: "no partition was confirmed to take effect, so no side had to choose between consistency and availability",
-        remedy: "inject longer partitions, and check their probes in the fault table",
-    },
-    Doubt {
         code: "causal-reverse/nothing-partial",
         words: "no read saw a mix of written and unwritten keys, so no read reveals an order",
         remedy: "read the keys of a group while they are being written",
@@ -113,6 +108,11 @@ pub(super) const DOUBTS: &[Doubt] = &[
         code: "producer-order/nothing-to-compare",
         words: "no client had two of its messages delivered",
         remedy: "make each client enqueue several messages, and drain the queue at the end",
+    },
+    Doubt {
+        code: "progress/untested",
+        words: "no partition has shown whether the system keeps a promise of `run.progress`",
+        remedy: "inject such partitions alone, and for longer than the promised time",
     },
     Doubt {
         code: "sequential/nothing-partial",

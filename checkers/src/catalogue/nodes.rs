@@ -85,6 +85,14 @@ pub(super) fn rows() -> Vec<Row> {
             "a node waits for other nodes before it answers; a node refuses calls while it knows no leader",
         ),
         row(
+            "no-progress",
+            "outage longer than promised",
+            "during a partition, the nodes that should serve answered no read, or no write, for longer than `run.progress` allows",
+            "partition {n1} | {n2 n3} · writes on n2 and n3 · no answer in time",
+            "available",
+            "no node takes over from the leader; elections have long timeouts; calls are still sent to the old leader",
+        ),
+        row(
             "suspicious-log",
             "lead in a log",
             "a log has a panic, a failed assertion or a sanitizer's report that no fault excuses; weaker leads, such as a digest mismatch, fail a run only with `run.fail_on_leads`",

@@ -13,7 +13,11 @@ use std::time::{Duration, Instant};
 
 use checkers::{
     Available, Budget, Cause, Check, Checker, Classified, Coverage, Finding, OF_EVERY_RUN, Stats,
-    TableChecker, Verdict, cap::Cap, caveat::Scene, health::Intact, offsets::Offsets,
+    TableChecker, Verdict,
+    cap::{Cap, Card, Meter, Progress, Service},
+    caveat::Scene,
+    health::Intact,
+    offsets::Offsets,
 };
 use clients::{FinalReads, windowed::WindowedResult};
 use history::{History, Index, Operation, fault::FaultSpan, ops::Set};
@@ -76,8 +80,6 @@ pub struct Rules {
 pub struct Case<'a> {
     /// The calls. Of a long run, these are only some.
     pub(crate) calls: &'a Classified<'a>,
-    /// The calls on which the sides of partitions are compared: all of a run, or all of the opening of a long one.
-    pub(crate) complete: &'a Classified<'a>,
     /// The history itself if it is one of sets, for which a run has a further measure.
     pub(crate) sets: Option<&'a History<Set>>,
     /// The checkers of the expected level.
@@ -117,7 +119,11 @@ pub(crate) fn of_every_run() -> Vec<About> {
     };
     vec![
         about(&Coverage::default()),
-        about(&Cap::default()),
+        About {
+            name: Cap::NAME.to_owned(),
+            decides: Cap::DECIDES.to_owned(),
+            limits: Cap::LIMITS,
+        },
         about(&Stats { each: true }),
         about(&Intact::default()),
     ]
@@ -141,9 +147,17 @@ pub(crate) fn judge(case: &Case<'_>, of_runs: OfRuns<'_>, ask: &Ask) -> Report {
         circumstances,
         budget,
         scene: &scene,
+        service: match case.long {
+            Some(long) => long.service.clone(),
+            None => Meter::measure(
+                case.calls,
+                &circumstances.faults,
+                &circumstances.health.quorums(),
+            ),
+        },
     };
     let nodes = judge.check_nodes();
-    judge.report(match &circumstances.judged {
+    let results = match &circumstances.judged {
         Some(checks) => Results {
             checks: checks.clone(),
             cap: judge.cap(checks),
@@ -151,7 +165,8 @@ pub(crate) fn judge(case: &Case<'_>, of_runs: OfRuns<'_>, ask: &Ask) -> Report {
             warnings: nodes.warnings,
         },
         None => judge.check_calls(of_runs, nodes),
-    })
+    };
+    judge.report(results)
 }
 
 /// What all steps of [`judge`] need.
@@ -160,13 +175,13 @@ struct Judge<'a> {
     circumstances: &'a RunRecord,
     budget: Budget,
     scene: &'a Scene<'a>,
+    service: Service,
 }
 
 /// The results of all checks.
 struct Results {
     checks: Vec<Check>,
-    /// The checker `cap` with the workload's verdicts, if it applies.
-    cap: Option<Cap>,
+    cap: Option<Card>,
     summary: Summary,
     warnings: Vec<Cause>,
 }
@@ -239,10 +254,11 @@ impl Judge<'_> {
         self.soften(&mut checks, &mut warnings);
         let cap = self.cap(&checks);
         checks.extend(self.is_reported(&coverage).then_some(coverage));
-        checks.extend(cap.as_ref().and_then(|cap| self.check_cap(cap)));
+        checks.extend(cap.as_ref().and_then(|card| self.check_cap(card)));
         checks.push(stats);
         checks.extend(self.check_offsets());
         checks.extend(self.check_availability(&summary));
+        checks.extend(self.check_progress());
         checks.extend(nodes.checks);
         if health.account.is_some() {
             checks.push(self.close_account(account, &checks, &summary));
@@ -303,34 +319,44 @@ impl Judge<'_> {
         !(self.circumstances.meta.imported && enough)
     }
 
-    /// Returns the checker `cap` with the verdicts of the workload's `checks`. It applies only if a partition took effect, and if the calls
+    /// Returns the CAP card, with the verdicts of the workload's `checks`. There is one only if a partition took effect, and if the calls
     /// have nodes.
-    fn cap(&self, checks: &[Check]) -> Option<Cap> {
-        let long = self.case.long;
-        let faults = long.map_or(&self.circumstances.faults, |long| &long.opening_faults);
-        let partitioned = |fault: &FaultSpan| fault.kind == "partition" && fault.took_effect();
-        if !(self.case.rules.has_nodes && faults.iter().any(partitioned)) {
-            return None;
-        }
-        let cap = Cap::default()
-            .faults(faults.clone())
-            .groups(self.circumstances.health.quorums());
+    fn cap(&self, checks: &[Check]) -> Option<Card> {
+        let case = self.case;
         let by_workload = checks.iter().filter(|check| {
             !OF_EVERY_RUN.contains(&check.name.as_str()) && check.name != account::CHECK
         });
-        // The findings of a long run do not say whether its opening had violations too.
-        let by_workload = by_workload
-            .filter(|check| long.is_none() || !matches!(check.verdict, Verdict::Fail(_)));
-        Some(by_workload.fold(cap, |cap, check| {
-            cap.judged(&check.name, check.verdict.clone())
-        }))
+        let check_part = |calls: &[Index]| case.checkers.check_part(calls, self.budget);
+        let cap = Cap {
+            faults: &self.circumstances.faults,
+            service: &self.service,
+            judged: by_workload.collect(),
+            check_part: case.long.is_none().then_some(&check_part),
+            final_reads: self.scene.final_reads,
+        };
+        case.rules.has_nodes.then(|| cap.card(case.calls))?
     }
 
-    fn check_cap(&self, cap: &Cap) -> Option<Check> {
-        let check = timed(cap, self.case.complete);
-        // What the opening of a long run lacks, the rest may have.
-        let is_due = self.case.long.is_none() && !demands::is_unsteered(&self.circumstances.meta);
-        (is_due || matches!(check.verdict, Verdict::Pass(_))).then_some(check)
+    fn check_cap(&self, card: &Card) -> Option<Check> {
+        let verdict = card.verdict();
+        let is_due = !demands::is_unsteered(&self.circumstances.meta);
+        (is_due || matches!(verdict, Verdict::Pass(_))).then(|| Check {
+            name: Cap::NAME.to_owned(),
+            decides: Cap::DECIDES.to_owned(),
+            verdict,
+            took: Duration::ZERO,
+        })
+    }
+
+    /// Checks the outages during partitions, if the run limits them.
+    fn check_progress(&self) -> Option<Check> {
+        let progress = self.circumstances.health.terms.as_ref()?.progress;
+        (!progress.is_empty()).then(|| Check {
+            name: Progress::NAME.to_owned(),
+            decides: progress.decides(),
+            verdict: progress.judge(&self.circumstances.faults, &self.service),
+            took: Duration::ZERO,
+        })
     }
 
     fn check_offsets(&self) -> Option<Check> {
@@ -372,7 +398,7 @@ impl Judge<'_> {
         check
     }
 
-    fn report(&self, mut results: Results) -> Report {
+    fn report(self, mut results: Results) -> Report {
         let RunRecord {
             meta,
             faults,
@@ -381,13 +407,7 @@ impl Judge<'_> {
             messages,
             ..
         } = self.circumstances;
-        let Case {
-            calls,
-            complete,
-            sets,
-            long,
-            ..
-        } = *self.case;
+        let Case { calls, sets, .. } = *self.case;
         for check in &mut results.checks {
             if let Verdict::Fail(findings) = &mut check.verdict {
                 findings
@@ -408,22 +428,14 @@ impl Judge<'_> {
         if !meta.imported {
             report = report.with_calls(calls.table);
         }
-        report = report.with_sides(complete);
-        if let Some(long) = long {
-            let until = long.opening_faults.iter().filter_map(|it| it.healed).max();
-            report.sides.retain(|side| Some(side.until) <= until);
-        }
         let (drawn, all) = messages::drawn(messages, &report.findings);
-        let report = report
+        report
             .with_logs(logs)
             .with_measures(measures)
             .with_warnings(&results.warnings)
             .with_caveats(self.scene, health.caveats())
-            .with_messages(drawn, all);
-        match results.cap {
-            Some(cap) => report.with_cap(cap.card(complete)),
-            None => report,
-        }
+            .with_messages(drawn, all)
+            .with_service(self.service, results.cap)
     }
 }
 

@@ -221,13 +221,12 @@ impl<O: Codec> Opened<O> {
         ask: &Ask,
     ) -> Report {
         let (history, by) = (&self.read.history, self.by);
-        let (long, opening, durability) = match surveyed {
-            Some(it) => (Some(it.long), Some(it.opening), it.durability),
-            None => (None, None, (by.durability)(ask.expect)),
+        let (long, durability) = match surveyed {
+            Some(it) => (Some(it.long), it.durability),
+            None => (None, (by.durability)(ask.expect)),
         };
         let case = Case {
             calls: &by.classifier.classify(history),
-            complete: &by.classifier.classify(opening.as_ref().unwrap_or(history)),
             sets: (history as &dyn Any).downcast_ref(),
             checkers: &Bound {
                 history,

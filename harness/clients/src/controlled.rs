@@ -7,8 +7,10 @@ use std::{
 };
 
 use generator::{Boxed, Context, Generator, Next, Workers};
-use history::{Codec, Event, Index, Moment, Nanos, Outcome, Process, Reason};
+use history::{Codec, Event, Moment, Nanos, Outcome};
 use parking_lot::{Mutex, MutexGuard};
+
+use crate::unsent::{self, DRAWS};
 
 /// The nanoseconds between two looks for orders, and between two calls of the steady load.
 const LOOK: u64 = 1_000_000;
@@ -22,9 +24,6 @@ const LAST_CLIENT: u64 = 800_000_000;
 const STUCK: u64 = 2_500_000_000;
 /// The number of the workload's last reads that stand for its data.
 const RECENT: usize = 2;
-
-/// The number of the workload's calls among which one of the wanted kind is looked for.
-const DRAWS: usize = 32;
 
 /// What a node is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -221,22 +220,7 @@ impl<O: Codec> ControlledCalls<O> {
             {
                 return Some(Next::Call(call, Workers::one(worker)));
             }
-            let (process, unsent) = (
-                Process(worker as u32),
-                Outcome::Fail(Reason::new(runner::NO_CONNECTION)),
-            );
-            for moment in [Moment::Invoke(call), Moment::Complete(unsent)] {
-                self.calls.update(
-                    cx,
-                    &Event {
-                        index: Index(0),
-                        time: cx.now,
-                        process,
-                        node: None,
-                        moment,
-                    },
-                );
-            }
+            unsent::discard(&mut self.calls, cx, worker, call);
         }
         None
     }

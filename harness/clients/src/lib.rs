@@ -13,7 +13,9 @@ mod refusing;
 pub mod revisions;
 pub mod settings;
 pub mod sinks;
+mod spare;
 pub mod step_calls;
+mod unsent;
 mod until_stalled;
 pub mod windowed;
 pub mod writes;
@@ -48,6 +50,7 @@ use crate::{
     revisions::Revisions,
     settings::Settings,
     sinks::{Calls, LastKey, Live, Notices},
+    spare::SpareClients,
     step_calls::{StepCalls, StepRequest, StepResults},
     until_stalled::UntilStalled,
     windowed::{WindowedResult, WindowedSink},
@@ -203,6 +206,8 @@ pub struct Setup<'a> {
     pub sifted: WindowedResult,
     /// The calls before a crash, if the clients continue after one. They then make only final calls and writes.
     pub past: Option<HistoryPrefix<'a>>,
+    /// Whether spare clients keep asking a node while all of its own wait, if the workload allows that.
+    pub has_spare_clients: bool,
 }
 
 impl Setup<'_> {
@@ -350,6 +355,7 @@ impl<W: Workload> WorkloadRunner for Of<W> {
             everywhere,
             sifting: windowed::sifting::<W>(setup.expect, setup.names()),
             waits_at_the_end,
+            spare: SpareClients::of(&setup).filter(|_| W::ANY_CLIENT),
             // Background work, such as a job, may take longer than any recovery.
             changes: if W::AT_WORK.is_some() {
                 |_| false
@@ -439,6 +445,7 @@ struct Parts<O: Codec> {
     everywhere: Option<ReadAllNodes<O>>,
     sifting: Option<WindowedCheck<O>>,
     waits_at_the_end: Duration,
+    spare: Option<SpareClients>,
     /// Returns true for the calls of which one must succeed after the faults.
     changes: fn(&O::Call) -> bool,
 }
@@ -452,6 +459,7 @@ fn driver<O: Codec>(parts: Parts<O>, setup: Setup<'_>) -> Result<Box<dyn ClientP
         everywhere,
         sifting,
         waits_at_the_end,
+        spare,
         changes,
     } = parts;
     let (workers, names) = (setup.workers(), setup.names());
@@ -522,28 +530,31 @@ fn driver<O: Codec>(parts: Parts<O>, setup: Setup<'_>) -> Result<Box<dyn ClientP
         quiet.is_read,
         everywhere.is_some(),
     );
-    let driver = Driver::new(Arc::new(clients), nodes, workers, limits, clock, sinks)?;
-    let calls = writing.calls();
+    let all = workers + spare.map_or(0, SpareClients::count);
+    let driver = Driver::new(Arc::new(clients), nodes, all, limits, clock, sinks)?;
     let going_on = match rate {
         _ if past.is_some() => AFTER_A_CRASH,
         Rate::Unlimited => GOING_ON.1,
         Rate::PerSecond(rate) => rate.clamp(GOING_ON.0, GOING_ON.1),
     };
     let calls = match rate {
-        Rate::Unlimited => calls.time_limit(time).boxed(),
+        Rate::Unlimited => writing.calls().boxed(),
         Rate::PerSecond(0.0) => Box::new(generator::sleep(time)),
-        Rate::PerSecond(rate) => {
-            let paced = calls.rate(rate, seed.derive("rate"));
-            paced.time_limit(time).boxed()
-        }
+        Rate::PerSecond(rate) => writing.calls().rate(rate, seed.derive("rate")).boxed(),
     };
+    let mut calls = calls.on(Workers::all(count)).boxed();
+    if let Some(spare) = spare {
+        calls = spare.beside(
+            calls,
+            writing.calls().boxed(),
+            [quiet.is_read, quiet.changes],
+        );
+    }
     Ok(Box::new(TypedClients {
         driver,
         last_key,
-        calls: Some(match count < workers {
-            true => calls.on(Workers::all(count)).boxed(),
-            false => calls,
-        }),
+        calls: Some(calls.time_limit(time).boxed()),
+        workers: Workers::all(workers),
         writing,
         refusing,
         quiet,
@@ -562,6 +573,8 @@ struct TypedClients<O: Codec> {
     driver: Driver<O, Clients<O>>,
     last_key: LastKey,
     calls: Option<Boxed<O>>,
+    /// All workers but the spare ones.
+    workers: Workers,
     writing: Writing<O>,
     refusing: Refusing<O>,
     quiet: StepCalls<O>,
@@ -609,7 +622,8 @@ impl<O: Codec> ClientPool for TypedClients<O> {
     ) -> BoxFuture<'a, Result<Vec<Tally>, RunError>> {
         let (rate, seed) = self.going_on;
         let calls = self.writing.again(self.nodes, since, survey);
-        let calls = calls.rate(rate, seed).time_limit(within).boxed();
+        let calls = calls.rate(rate, seed).time_limit(within);
+        let calls = calls.on(self.workers).boxed();
         Box::pin(async move {
             self.driver.run(calls, stop, FINAL_PHASE).await?;
             Ok(self.writing.tallies())
@@ -633,10 +647,8 @@ impl<O: Codec> ClientPool for TypedClients<O> {
             Some(everywhere) => everywhere.after(last),
             None => last,
         };
-        Box::pin(
-            self.driver
-                .run(self.refusing.watching(last, true), stop, FINAL_PHASE),
-        )
+        let last = self.refusing.watching(last, true).on(self.workers);
+        Box::pin(self.driver.run(last.boxed(), stop, FINAL_PHASE))
     }
 
     fn step<'a>(
@@ -648,7 +660,11 @@ impl<O: Codec> ClientPool for TypedClients<O> {
         let calls = self
             .quiet
             .calls(wish, self.writing.calls().boxed(), on, within);
-        let calls = self.refusing.watching(calls, false);
+        let calls = self
+            .refusing
+            .watching(calls, false)
+            .on(self.workers)
+            .boxed();
         Box::pin(async move {
             self.driver.run(calls, stop, FINAL_PHASE).await?;
             Ok(self.quiet.heard())
@@ -667,8 +683,11 @@ impl<O: Codec> ClientPool for TypedClients<O> {
             is_read,
             self.quiet.changes,
         );
-        let calls = self.refusing.watching(Box::new(calls), false);
-        Box::pin(self.driver.run(calls, stop, FINAL_PHASE))
+        let calls = self
+            .refusing
+            .watching(Box::new(calls), false)
+            .on(self.workers);
+        Box::pin(self.driver.run(calls.boxed(), stop, FINAL_PHASE))
     }
 
     fn refusal(&mut self, within: Duration) -> BoxFuture<'_, Option<(String, String)>> {

@@ -26,6 +26,7 @@ run:
   fail_on_leads: false   # also fail on the weaker signs of a bug in a log, such as a digest mismatch; a panic or a failed assertion always fails
   log_patterns: []       # regular expressions for further leads in the logs
   availability: 0        # the share of the calls that must succeed: a number from 0 to 1, or total
+  progress: {}           # the longest outage during a partition, as in { majority: 5s, partial: 10s }; a longer one fails the run
   long_after: 256        # megabytes of journal after which it is compressed, and the run is checked in stretches
   filesystem: simulated  # what decides the losses of a power failure: schism's model of a disk, or ext4 or xfs in an image
   write_back: 35s        # the age at which the simulated disk keeps a write that was not synced, as Linux does

@@ -359,6 +359,8 @@ pub struct RunConfig {
     /// The share of the calls that must succeed, from 0 to 1.
     #[serde(deserialize_with = "oracles::availability")]
     pub availability: f64,
+    /// The longest outages during partitions.
+    pub progress: ProgressConfig,
     /// The megabytes of journal after which it is compressed, and the run is checked in stretches.
     pub long_after: u64,
     /// What decides the losses of a power failure.
@@ -375,6 +377,16 @@ pub struct RunConfig {
     pub optional_steps: bool,
     /// Whether the run ends with an audit.
     pub audit: bool,
+}
+
+/// The longest outages that the system promises. The keys are those of a story.
+#[derive(Debug, Clone, Copy, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct ProgressConfig {
+    /// That of a majority while the other nodes are cut off.
+    pub majority: Option<Time>,
+    /// That of the cluster under a partial or one-way cut.
+    pub partial: Option<Time>,
 }
 
 /// The configuration file that is used if none is named.
@@ -591,7 +603,7 @@ mod tests {
         assert_eq!(
             complaint("version: 1\nrun:\n  tyme: 5s\n"),
             "DIR/x.yaml:3:3: run: unknown key `tyme`; did you mean `time`?\n\n  3 |   tyme: 5s\n    |   ^\n\n\
-             keys here: time, concurrency, rate, reads, op_timeout, impatient, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns, availability, long_after, filesystem, write_back, synced_start, silent_power, residents, optional_steps, audit"
+             keys here: time, concurrency, rate, reads, op_timeout, impatient, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns, availability, progress, long_after, filesystem, write_back, synced_start, silent_power, residents, optional_steps, audit"
         );
     }
 

@@ -170,6 +170,9 @@ pub struct FaultSpan {
     pub began: Nanos,
     /// Whether a probe saw an effect, and the report of the probe. `None` if there was no probe.
     pub verified: Option<(bool, String)>,
+    /// The time at which the first healing began. Until then, the fault was certainly in force.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub heal_began: Option<Nanos>,
     /// The time at which the fault was completely undone; `None` if the fault was not undone during the run.
     pub healed: Option<Nanos>,
     /// Whether a probe saw that the fault was gone, and the report of the probe.
@@ -229,6 +232,7 @@ impl FaultSpan {
                 }
                 FaultStep::Verify => span.verified = Some((e.ok, e.detail.clone())),
                 FaultStep::Heal => {
+                    span.heal_began.get_or_insert(e.time);
                     if e.ok {
                         span.healed = Some(e.until);
                     }

@@ -81,6 +81,11 @@ pub(super) fn enter_checks(
         ("states", !is_live, true),
         ("availability", run.availability > 0.0, true),
         (
+            "progress",
+            run.progress.majority.or(run.progress.partial).is_some(),
+            true,
+        ),
+        (
             LOGS,
             is_live && (run.fail_on_leads || !run.log_patterns.is_empty()),
             run.fail_on_leads,

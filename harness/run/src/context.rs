@@ -107,6 +107,9 @@ impl RunContext {
             long_after: config.run.long_after.saturating_mul(1_000_000),
             sifted: sifted.clone(),
             past: None,
+            // A story says itself when each node is asked.
+            has_spare_clients: !config.faults.kinds().is_empty()
+                && !matches!(config.schedule, Schedule::Story(_)),
         };
         let mut clients = together::driven(config.workload.0)?.open(setup())?;
         let (mut further, mut all_counters) =
@@ -342,16 +345,21 @@ pub(super) fn watch(
         patience: recovery_wait::times(settle, is_recovery_assumed),
         dates_lines: Arc::new((has_words && !config.is_attached()).into()),
     };
+    let nanos = |time: Duration| history::Nanos(time.as_nanos() as u64);
     watch.record(&Entry::Terms(Terms {
         excuses_are_shared: false,
         warn_only: config.run.warn_only.clone(),
         fail_on_leads: config.run.fail_on_leads,
         fails_on_panics: true,
         availability: config.run.availability,
+        progress: checkers::cap::Progress {
+            majority: config.run.progress.majority.map(|it| nanos(it.0)),
+            partial: config.run.progress.partial.map(|it| nanos(it.0)),
+        },
         log_patterns: log_patterns(config, service),
         excuses: failings.excuses,
         caveats: service.explanations().to_vec(),
-        recovers_within: history::Nanos(settle.as_nanos() as u64),
+        recovers_within: nanos(settle),
         is_recovery_assumed,
         watched: watch.system.processes().is_some(),
         nodes: cluster.members().len(),

@@ -162,6 +162,7 @@ fn try_out(
             long_after: u64::MAX,
             sifted: Default::default(),
             past: None,
+            has_spare_clients: false,
         })?;
         let enough = StopToken::new();
         let (counted, stop) = (counters.clone(), enough.clone());

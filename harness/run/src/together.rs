@@ -102,6 +102,7 @@ pub(super) fn open<'a>(
             dir: &first.dir.folder(&recorded.folder)?,
             counters: &counted,
             sifted: Default::default(),
+            has_spare_clients: false,
             ..first
         })?);
         counters.push(counted);

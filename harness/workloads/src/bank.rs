@@ -119,6 +119,7 @@ impl Workload for Banks {
         "If money only moves between accounts, does the total stay the same?";
     const HARM: &'static str = "Money vanishes or appears, in the accounts or in a report.";
     const FUNCTIONS: &'static [&'static str] = &["transfer", "read"];
+    const ANY_CLIENT: bool = true;
     const SMALLER: &'static [&'static str] = &["accounts"];
     const HOLDS: Option<Holds<Bank>> = Some(|_, ret| match ret {
         BankReturn::Balances(all) => {

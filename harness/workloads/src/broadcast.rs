@@ -27,6 +27,7 @@ impl Workload for Broadcasts {
     const ASKS: &'static str = "Does every node get every message in the end?";
     const HARM: &'static str = "Some users never see a message that others have.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
+    const ANY_CLIENT: bool = true;
     const OTHER_FUNCTIONS: &'static [&'static str] = &["broadcast"];
     const ONLY_AT_THE_END: &'static [&'static str] = &["everywhere"];
     const HOLDS: Option<Holds<Set>> = set::Sets::HOLDS;

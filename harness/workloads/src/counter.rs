@@ -77,6 +77,7 @@ impl Workload for Counters {
         "Does the count include every increment that was confirmed, and no other?";
     const HARM: &'static str = "Stock, quotas or bills are wrong, and nobody can say by how much.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
+    const ANY_CLIENT: bool = true;
     const OTHER_FUNCTIONS: &'static [&'static str] =
         &["increment", "incr", "inc", "decrement", "decr", "dec"];
     const SMALLER: &'static [&'static str] = &["keys"];

@@ -23,6 +23,7 @@ impl Workload for Echoes {
     const ASKS: &'static str = "Does everybody get the answer to their own call?";
     const HARM: &'static str = "A user sees what was meant for another user.";
     const FUNCTIONS: &'static [&'static str] = &["echo"];
+    const ANY_CLIENT: bool = true;
 
     fn expects() -> Vec<&'static str> {
         vec!["repeated"]

@@ -23,6 +23,7 @@ impl Workload for Elections {
     const ASKS: &'static str = "Do all nodes agree on the leader?";
     const HARM: &'static str = "Two leaders act at once, and undo each other's work.";
     const FUNCTIONS: &'static [&'static str] = &["leader"];
+    const ANY_CLIENT: bool = true;
 
     fn expects() -> Vec<&'static str> {
         vec!["one-leader-per-term"]

@@ -69,7 +69,7 @@ struct Measured<O: Operation, T> {
 
 impl<O: Operation, T: Fn(usize) -> u64 + Send> Generator<O> for Measured<O, T> {
     fn next(&mut self, cx: &Context) -> Next<O::Call> {
-        self.workers = cx.concurrency;
+        self.workers = cx.workers.len();
         self.calls.next(cx)
     }
 

@@ -31,6 +31,7 @@ impl Workload for ListAppend {
     const ASKS: &'static str = "Do transactions behave as if they ran one after the other?";
     const HARM: &'static str = "A payment uses a balance that another payment has already spent, or part of a change is lost.";
     const FUNCTIONS: &'static [&'static str] = &["txn"];
+    const ANY_CLIENT: bool = true;
     const SMALLER: &'static [&'static str] = &["keys", "steps"];
     const HOLDS: Option<Holds<Txn>> = Some(transactions::holds);
 

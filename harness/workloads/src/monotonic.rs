@@ -65,6 +65,7 @@ impl Workload for Timestamps {
         "Do the system's timestamps reflect the order in which things happened?";
     const HARM: &'static str = "A log sorted by time shows the effect before its cause.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
+    const ANY_CLIENT: bool = true;
     const SMALLER: &'static [&'static str] = &["keys", "rows"];
     const HOLDS: Option<Holds<Monotonic>> = Some(|call, ret| match ret {
         MonotonicReturn::Rows(rows) => {

@@ -204,6 +204,7 @@ impl Workload for Tables {
     const HARM: &'static str =
         "A limit is exceeded or a slot is booked twice, because the check did not see a new row.";
     const FUNCTIONS: &'static [&'static str] = &["transact"];
+    const ANY_CLIENT: bool = true;
     const SMALLER: &'static [&'static str] = &["keys", "steps"];
     const HOLDS: Option<Holds<Predicates>> = Some(|call, ret| holds(call, ret));
 

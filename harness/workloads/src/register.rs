@@ -94,6 +94,7 @@ impl Workload for Registers {
     const HARM: &'static str =
         "Somebody sees an old value after a newer one was confirmed, or a confirmed write is gone.";
     const FUNCTIONS: &'static [&'static str] = &["read", "write", "cas"];
+    const ANY_CLIENT: bool = true;
     const SMALLER: &'static [&'static str] = &["keys"];
     const JUDGE: Option<MakesJudge<Register>> =
         Some(|assumed| Box::new(Linearizable::starting_with(assumed.initial)));

@@ -30,6 +30,7 @@ impl Workload for RwRegister {
     const ASKS: &'static str = "Do transactions behave as if they ran one after the other?";
     const HARM: &'static str = "A decision relies on values that never existed at the same time.";
     const FUNCTIONS: &'static [&'static str] = &["txn"];
+    const ANY_CLIENT: bool = true;
     const SMALLER: &'static [&'static str] = &["keys", "steps"];
     const HOLDS: Option<Holds<Txn>> = Some(transactions::holds);
 

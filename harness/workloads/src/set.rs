@@ -72,6 +72,7 @@ impl Workload for Sets {
     const ASKS: &'static str = "Is every confirmed addition still there?";
     const HARM: &'static str = "Rows, tags or orders that were confirmed are gone.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
+    const ANY_CLIENT: bool = true;
     const SMALLER: &'static [&'static str] = &["keys", "elements"];
     const ONLY_AT_THE_END: &'static [&'static str] = &["eventual", "last-read"];
     const HOLDS: Option<Holds<Set>> = Some(|call, ret| match ret {

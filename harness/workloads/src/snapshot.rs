@@ -46,6 +46,7 @@ impl Workload for Snapshots {
     const HARM: &'static str =
         "One user sees the answer without the question, another the question without the answer.";
     const FUNCTIONS: &'static [&'static str] = &["write", "read"];
+    const ANY_CLIENT: bool = true;
     const HOLDS: Option<Holds<Snapshot>> = Some(|call, ret| match (call, ret) {
         (SnapshotCall::Read(keys), SnapshotReturn::Values(values)) => {
             let pairs = keys.iter().zip(values);

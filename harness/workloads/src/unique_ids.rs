@@ -23,6 +23,7 @@ impl Workload for UniqueIds {
     const ASKS: &'static str = "Does everybody who asks for a new id get one that nobody else has?";
     const HARM: &'static str = "Two orders or users share an id, and one overwrites the other.";
     const FUNCTIONS: &'static [&'static str] = &["generate"];
+    const ANY_CLIENT: bool = true;
 
     fn expects() -> Vec<&'static str> {
         vec!["unique"]

@@ -60,6 +60,8 @@ pub trait Workload: Send + Sync + 'static {
     const SMALLER: &'static [&'static str] = &[];
     /// Whether the final calls, which follow the healing of all faults, must read every key again. If not, any read is enough.
     const READS_BACK: bool = true;
+    /// Whether any client can make any call, and holds nothing between calls. Spare clients then keep asking a node whose own all wait.
+    const ANY_CLIENT: bool = false;
     /// The properties that can be checked only after the run has finished. Their checkers treat the newest reads as the final
     /// reads. During the run, they would therefore report a violation for a replica that is merely lagging.
     const ONLY_AT_THE_END: &'static [&'static str] = &[];

@@ -24,6 +24,7 @@ impl Workload for WriteSkew {
     const ASKS: &'static str = "If two clients check a rule at the same moment, can both break it together?";
     const HARM: &'static str = "A room is booked twice, or the last doctor on call goes home.";
     const FUNCTIONS: &'static [&'static str] = &["insert"];
+    const ANY_CLIENT: bool = true;
     const READS_BACK: bool = false;
 
     fn expects() -> Vec<&'static str> {

@@ -1,6 +1,6 @@
 //! Tests what reports say about each consistency model under each kind of fault, and about each side of a partition.
 
-use checkers::{Cap, Finding, Verdict};
+use checkers::{Finding, Verdict};
 use schism_reports::{Cell, Report, Row, html};
 
 use super::{fixture, page_elements, transactions};
@@ -112,15 +112,16 @@ fn a_property_that_implies_nothing_has_a_row_of_its_own() {
 
 #[test]
 fn the_cap_card_shows_the_availability_of_each_side() {
-    let (history, _) = fixture::stale(3_000);
-    let card = Cap::default()
-        .faults(vec![fixture::partition()])
-        .card(&fixture::classified(&history));
-    let page = html::page(&fixture::passing().with_cap(card.clone()), None);
-    assert!(page.contains(&card.sentence), "{}", card.sentence);
-    for part in ["minority", "majority", "Longest outage"] {
-        assert!(page.contains(part), "{part}");
-    }
+    let report = fixture::whole();
+    let page = html::page(&report, None);
+    let minority = &report.cap.as_ref().unwrap().shapes[0].sides[1];
+    assert_eq!(minority.writes.gave_up, checkers::cap::Choice::Availability);
+    let share = format!("0% of {}<", minority.writes.calls.asked);
+    assert_eq!(
+        page.matches(&share).count(),
+        4,
+        "the card, the table of faults, and n1 and n2 in the chart"
+    );
     let elements = page_elements(&page);
     assert_eq!(elements["table"], elements["caption"]);
 }

@@ -1,7 +1,8 @@
 //! Tests what reports say about faults.
 
+use checkers::cap::{Recovery, Role};
 use history::{Key, Nanos, Outcome, Reason, RegisterOp};
-use schism_reports::{Counts, Report};
+use schism_reports::Report;
 
 use super::fixture;
 
@@ -58,42 +59,39 @@ fn report(change: impl FnOnce(&mut history::fault::FaultSpan)) -> Report {
     let (history, _) = calls.history();
     let mut fault = fixture::partition();
     change(&mut fault);
-    Report::new(
-        fixture::meta(),
-        &history,
-        vec![fixture::pass("x")],
-        vec![fault],
-    )
+    let checks = vec![fixture::pass("x")];
+    let report = Report::new(fixture::meta(), &history, checks, vec![fault.clone()]);
+    fixture::measured(report, &history, &[fault], &[])
 }
 
 #[test]
 fn each_side_of_a_partition_is_counted_by_itself() {
     let report = report(|_| {});
-    let sides = &report.faults[0].sides;
-    let (ok, fail, info) = (0, 2, 0);
-    assert_eq!(
-        (sides[0].role, sides[0].nodes.as_str()),
-        ("minority", "n1 n2")
-    );
-    assert_eq!(sides[0].counts, Counts { ok, fail, info });
-    assert_eq!(
-        (sides[1].role, sides[1].nodes.as_str()),
-        ("majority", "n3 n4 n5")
-    );
-    assert_eq!(
-        sides[1].counts,
-        Counts {
-            ok: 1,
-            fail: 0,
-            info
-        }
-    );
+    let sides = report.service.faults[0].sides.iter();
+    let sides = sides.map(|it| {
+        (
+            it.role,
+            it.nodes.join(" "),
+            it.reads.calls.answered,
+            it.reads.calls.asked,
+        )
+    });
+    let expected = [
+        (Role::Minority, "n1 n2".to_owned(), 0, 2),
+        (Role::Majority, "n3 n4 n5".to_owned(), 1, 1),
+    ];
+    assert_eq!(Vec::from_iter(sides), expected);
 }
 
 #[test]
 fn recovery_is_the_first_good_answer_of_a_node_that_was_cut_off() {
-    assert_eq!(report(|_| {}).faults[0].recovery, Some(Nanos::from_secs(1)));
-    assert_eq!(report(|f| f.healed = None).faults[0].recovery, None);
+    let recovery = |report: Report| report.service.faults[0].sides[0].reads.recovery;
+    let (time, disturbed) = (Nanos::from_secs(1), false);
+    assert_eq!(
+        recovery(report(|_| {})),
+        Recovery::After { time, disturbed }
+    );
+    assert_eq!(recovery(report(|f| f.healed = None)), Recovery::NotHealed);
 }
 
 #[test]
@@ -105,7 +103,7 @@ fn a_fault_that_was_never_injected_has_no_reported_effects() {
         f.errors = vec!["nft: permission denied".to_owned()];
     });
     let fault = &report.faults[0];
-    assert_eq!((fault.sides.len(), fault.recovery), (0, None));
+    assert_eq!(report.service.faults, []);
     assert_eq!(fault.verification(), "NOT verified: not probed");
     assert!(
         report.story.contains(
@@ -117,16 +115,15 @@ fn a_fault_that_was_never_injected_has_no_reported_effects() {
 }
 
 #[test]
-fn overlapping_sides_have_no_roles() {
+fn overlapping_sides_are_counted_as_one() {
     let ring = |f: &mut history::fault::FaultSpan| {
         let side = |n: [&str; 3]| n.map(str::to_owned).to_vec();
         f.sides = vec![side(["n1", "n2", "n3"]), side(["n2", "n3", "n4"])];
     };
-    assert!(
-        report(ring).faults[0]
-            .sides
-            .iter()
-            .all(|s| s.role.is_empty())
+    let sides = &report(ring).service.faults[0].sides;
+    assert_eq!(
+        (sides.len(), sides[0].role, sides[0].reads.calls.asked),
+        (1, Role::Overlapping, 3)
     );
 }
 

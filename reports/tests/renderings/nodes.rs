@@ -142,8 +142,8 @@ fn the_page_mentions_missing_logs_and_a_missing_start_time() {
 fn sides_and_clocks_are_drawn_where_there_is_something_to_draw() {
     let page = html::page(&fixture::whole(), None);
     for part in [
-        "Share of successful reads and writes",
-        ">minority</text>",
+        "Share of the reads and writes",
+        "minority n1 n2: reads",
         ">+20.5 s</text>",
         "Measured clock error of each node",
         "during the fault",
@@ -153,30 +153,12 @@ fn sides_and_clocks_are_drawn_where_there_is_something_to_draw() {
     }
     let bare = html::page(&fixture::quiet(), None);
     for part in [
-        "Share of successful reads",
+        "Share of the reads",
         "Measured clock error",
         "Clock measurements",
     ] {
         assert!(!bare.contains(part), "{part:?}");
     }
-}
-
-#[test]
-fn the_shares_of_a_side_are_those_of_its_calls() {
-    let report = fixture::whole();
-    let fault = &report.faults[0];
-    for side in &report.sides {
-        let (mut ok, mut of) = (0, 0);
-        for share in side.reads.iter().chain(&side.writes) {
-            ok += share.ok;
-            of += share.of;
-        }
-        let told = fault.sides.iter().find(|s| s.role == side.role);
-        let counts = told.expect("the fault lists this side").counts;
-        assert_eq!((ok, of), (counts.ok, counts.total()), "{}", side.role);
-        assert!(of > 0, "each side received calls");
-    }
-    assert_eq!(report.sides.len(), 2);
 }
 
 #[test]

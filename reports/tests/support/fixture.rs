@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use checkers::{Cause, Check, Classified, Classifier, Evidence, Finding, Verdict};
+use checkers::{
+    Cause, Check, Classifier, Evidence, Finding, Verdict,
+    cap::{Cap, Meter},
+};
 use history::{
     ClockReading, Event, History, Index, Key, Moment, Nanos, NodeId, Nodes, Outcome, Process,
     Reason, Register, RegisterCall, RegisterOp, RegisterReturn,
@@ -246,24 +249,40 @@ pub(crate) fn logs() -> Vec<NodeLog> {
     ]
 }
 
-pub(crate) fn classified(history: &History<Register>) -> Classified<'_> {
-    Classifier::new(|call: &RegisterCall| call.op == RegisterOp::Read).classify(history)
+/// Adds the availability and the CAP card of a history to its report.
+pub(crate) fn measured<O: history::Codec>(
+    report: Report,
+    history: &History<O>,
+    faults: &[FaultSpan],
+    judged: &[Check],
+) -> Report {
+    let classifier = Classifier::<O> {
+        changes: |call| O::name(call) != "read",
+        ..Classifier::new(|call| O::name(call) == "read")
+    };
+    let calls = classifier.classify(history);
+    let service = Meter::measure(&calls, faults, &[]);
+    let cap = Cap {
+        faults,
+        service: &service,
+        judged: judged.iter().collect(),
+        check_part: None,
+        final_reads: None,
+    };
+    let card = cap.card(&calls);
+    report.with_service(service, card)
 }
 
 /// Returns a report with a finding, three faults, the sides of the partition, and logs.
 pub(crate) fn whole() -> Report {
     let (history, finding) = stale(3_000);
-    Report::new(
-        meta(),
-        &history,
-        vec![
-            check("linearizable", Verdict::Fail(vec![finding])),
-            pass("coverage"),
-        ],
-        vec![partition(), kill(true), clock()],
-    )
-    .with_sides(&classified(&history))
-    .with_logs(&logs())
+    let checks = [
+        check("linearizable", Verdict::Fail(vec![finding])),
+        pass("coverage"),
+    ];
+    let faults = [partition(), kill(true), clock()];
+    let report = Report::new(meta(), &history, checks.to_vec(), faults.to_vec());
+    measured(report, &history, &faults, &checks[..1]).with_logs(&logs())
 }
 
 /// Returns a run that broke because a node could not be reached.

@@ -1,7 +1,7 @@
 //! Fixtures that test the escaping of text in reports: hostile strings that a system under test might return, and a report that
 //! contains one of these strings in every possible field.
 
-use checkers::{Cap, Cause, Classifier, Evidence, Finding, Verdict};
+use checkers::{Cause, Evidence, Finding, Verdict};
 use history::{
     ClockReading, Codec, Event, Fields, History, Index, Key, Moment, Nanos, NodeId, Nodes,
     Operation, Outcome, Process, Reason,
@@ -92,17 +92,10 @@ pub(crate) fn report(s: &str) -> Report {
         ..Finding::new(text())
     };
     let mut fault = fixture::partition();
-    let card = {
-        let mut cut = fault.clone();
-        (cut.began, cut.injected) = (Nanos(0), Some(Nanos(0)));
-        cut.what = text();
-        cut.sides = vec![vec![text()], vec!["n2".to_owned(), "n3".to_owned()]];
-        Cap::default()
-            .faults(vec![cut])
-            .judged(s, Verdict::Fail(vec![finding.clone()]))
-            .card(&Classifier::new(|_| true).classify(&history))
-    };
-    assert!(!card.partitions.is_empty());
+    let mut cut = fault.clone();
+    (cut.began, cut.injected) = (Nanos(0), Some(Nanos(0)));
+    cut.sides = vec![vec![text()], vec!["n2".to_owned(), "n3".to_owned()]];
+    let judged = [fixture::check(s, Verdict::Fail(vec![finding.clone()]))];
     fault.began = Nanos(0);
     fault.injected = Some(Nanos(0));
     fault.what = text();
@@ -168,8 +161,8 @@ pub(crate) fn report(s: &str) -> Report {
         left_out: 1,
         clock: None,
     };
-    Report::new(meta, &history, checks, vec![fault])
-        .with_cap(card)
-        .with_sides(&Classifier::new(|_| true).classify(&history))
-        .with_logs(&[log])
+    let report = Report::new(meta, &history, checks, vec![fault]);
+    let report = fixture::measured(report, &history, &[cut], &judged);
+    assert!(report.cap.is_some());
+    report.with_logs(&[log])
 }

@@ -19,7 +19,9 @@ mod words;
 
 use std::path::Path;
 
-use checkers::{Cause, Caveat, Check, Evidence, Finding, Verdict, health::SUSPICIOUS_LOG};
+use checkers::{
+    Cause, Caveat, Check, Evidence, Finding, Verdict, cap::Progress, health::SUSPICIOUS_LOG,
+};
 use control::{Digest, Excuse};
 use exit::Failure;
 use history::{Nanos, fault::FaultId};
@@ -128,6 +130,9 @@ pub struct Terms {
     pub fails_on_panics: bool,
     /// The share of the calls that must succeed, from 0 to 1.
     pub availability: f64,
+    /// The longest outages during partitions.
+    #[serde(skip_serializing_if = "Progress::is_empty")]
+    pub progress: Progress,
     /// The regular expressions for leads, from the user and the target.
     pub log_patterns: Vec<String>,
     /// The failures that are part of the system's design.

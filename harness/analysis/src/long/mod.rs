@@ -8,11 +8,12 @@ mod survey;
 use std::{io::BufRead, path::Path};
 
 use checkers::{
-    Cause, Check, Checker, Classifier, Verdict, durability::Durability, sieve::WindowedCheck,
+    Cause, Check, Checker, Classifier, Verdict, cap::Service, durability::Durability,
+    sieve::WindowedCheck,
 };
 use clients::windowed::{checkers, sifting};
 use exit::Failure;
-use history::{Codec, History, Key, Listener, Nodes, fault::FaultSpan, journal};
+use history::{Codec, History, Key, Listener, Nodes, journal};
 use reports::{Overview, Summary, across::Brief};
 use workloads::{
     Workload,
@@ -43,8 +44,7 @@ pub struct Long {
     /// The verdicts of the workload's checkers.
     pub(super) checks: Vec<Check>,
     pub(super) summary: Summary,
-    /// The faults that ended in the [opening](Surveyed::opening).
-    pub(super) opening_faults: Vec<FaultSpan>,
+    pub(super) service: Service,
     /// The number of keys, and those that got no final read.
     pub(super) keys: (usize, Vec<Key>),
     /// The number of calls that count as served.
@@ -57,8 +57,6 @@ pub struct Long {
 /// The results of the pass over a long run, besides the calls that were kept.
 pub(crate) struct Surveyed<O: Codec> {
     pub(super) long: Long,
-    /// All calls at the beginning of the run.
-    pub(super) opening: History<O>,
     /// What is owed to the final reads.
     pub(super) durability: Option<Durability<O>>,
 }
@@ -137,13 +135,9 @@ fn survey<O: Codec>(
     }
     let long = Long {
         checks,
-        warning: warning(
-            sifting.blind_spot(),
-            &circumstances.faults,
-            &found.opening.1,
-        ),
+        warning: warning(sifting.blind_spot()),
         summary: found.summary,
-        opening_faults: found.opening.1,
+        service: found.service,
         keys: found.keys,
         served: found.served,
     };
@@ -155,7 +149,6 @@ fn survey<O: Codec>(
         },
         Surveyed {
             long,
-            opening: found.opening.0,
             durability: found.durability,
         },
     )))
@@ -179,7 +172,7 @@ fn flow<O: Codec>(
     ))
 }
 
-fn warning(blind_spot: Option<String>, all: &[FaultSpan], opening: &[FaultSpan]) -> Cause {
+fn warning(blind_spot: Option<String>) -> Cause {
     let mut text = match blind_spot {
         Some(blind) => {
             format!("This run is long, so it was checked in stretches. That misses {blind}.")
@@ -188,18 +181,6 @@ fn warning(blind_spot: Option<String>, all: &[FaultSpan], opening: &[FaultSpan])
             .to_owned(),
     };
     text.push_str(" There may be more violations than the findings count. Medians and percentiles come from a sample, and so does the comparison of the nodes' final reads if they are many.");
-    let partitions = |faults: &[FaultSpan]| {
-        faults
-            .iter()
-            .filter(|fault| fault.kind == "partition" && fault.took_effect())
-            .count()
-    };
-    let (first, all) = (partitions(opening), partitions(all));
-    if first < all {
-        text.push_str(&format!(
-            " The table of consistency and availability covers the beginning of the run: {first} of {all} partitions."
-        ));
-    }
     Cause {
         code: Overview::WARNING.to_owned(),
         text,

@@ -1,26 +1,20 @@
 //! The pass over the journal of a long run: counts every call, and keeps those that the checkers and the report need.
 
-use std::{
-    collections::{BTreeMap, BTreeSet, HashMap},
-    time::Duration,
-};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use checkers::{
-    Available, Classifier, convergence::Sample, durability::Durability, health::Intact,
+    Available, Classifier,
+    cap::{Meter, Service, Use},
+    convergence::Sample,
+    durability::Durability,
+    health::Intact,
     sieve::WindowedCheck,
 };
-use history::{
-    Codec, History, Index, Key, Listener, Nanos, NodeId, Nodes, Outcome, Process, Span,
-    fault::FaultSpan,
-};
+use history::{Codec, History, Index, Key, Listener, NodeId, Nodes, Outcome, Process, Span};
 use reports::{Overview, Summary, across::Brief};
 
 use crate::judge::{RunRecord, findings};
 
-/// The number of calls at the beginning of a run from which the sides of partitions are compared.
-const OPENING: usize = 200_000;
-/// The time after the end of a fault that the opening must cover, so that it shows the recovery.
-const RECOVERY: Duration = Duration::from_secs(2);
 /// The number of first calls that are kept. They show how healthy nodes refuse reads.
 const FIRST: u64 = 2000;
 /// The number of failed final reads that are kept for each node. A node may get its first reads at the end.
@@ -43,7 +37,7 @@ pub(super) struct Survey<'a, O: Codec> {
     durability: Option<Durability<O>>,
     picked: Vec<Span<O>>,
     kept: Vec<Span<O>>,
-    opening: Vec<Span<O>>,
+    meter: Meter<'a>,
     /// Every `stride`th call.
     sample: Vec<Span<O>>,
     stride: u64,
@@ -69,7 +63,7 @@ pub(super) struct Found<O: Codec> {
     pub(super) kept: History<O>,
     pub(super) summary: Summary,
     pub(super) speed: Option<Brief>,
-    pub(super) opening: (History<O>, Vec<FaultSpan>),
+    pub(super) service: Service,
     pub(super) keys: (usize, Vec<Key>),
     pub(super) served: u64,
     pub(super) durability: Option<Durability<O>>,
@@ -95,7 +89,12 @@ impl<'a, O: Codec> Survey<'a, O> {
             durability,
             picked: Vec::new(),
             kept: Vec::new(),
-            opening: Vec::new(),
+            meter: Meter::new(
+                &circumstances.faults,
+                nodes,
+                &circumstances.health.quorums(),
+                circumstances.meta.duration,
+            ),
             sample: Vec::new(),
             stride: 1,
             calls: 0,
@@ -164,25 +163,6 @@ impl<'a, O: Codec> Survey<'a, O> {
         self.kept.extend(sample.into_spans());
         self.kept.extend(self.last_reads.into_values());
         self.kept.extend(self.compared.1.into_iter().flatten());
-        let end = match self.opening.last() {
-            Some(last) if self.opening.len() == OPENING => last.start,
-            _ => Nanos(u64::MAX),
-        };
-        let is_covered = |fault: &&FaultSpan| {
-            end == Nanos(u64::MAX)
-                || fault
-                    .healed
-                    .is_some_and(|healed| end.since(healed) >= RECOVERY)
-        };
-        let (faults, later): (Vec<_>, Vec<_>) =
-            self.circumstances.faults.iter().partition(is_covered);
-        // Calls during the later faults would count as calls without a fault.
-        let calm_until = later.iter().map(|fault| fault.began).min();
-        self.opening
-            .retain(|call| calm_until.is_none_or(|until| call.start < until));
-        let faults = faults
-            .into_iter()
-            .filter(|fault| calm_until.is_none_or(|until| fault.healed < Some(until)));
         let all = self.keys.len();
         let mut missed: Vec<Key> = self
             .keys
@@ -196,7 +176,7 @@ impl<'a, O: Codec> Survey<'a, O> {
             kept: history(self.kept),
             summary,
             speed: numbers.brief(),
-            opening: (history(self.opening), faults.cloned().collect()),
+            service: self.meter.finish(),
             keys: (all, missed),
             served: self.served,
             durability: self.durability,
@@ -227,9 +207,8 @@ impl<O: Codec> Listener<O> for Survey<'_, O> {
         if is_needed || self.witnesses.contains(&call.invoked) || self.is_in_focus(&call) {
             self.kept.push(call.clone());
         }
-        if self.opening.len() < OPENING && !self.circumstances.faults.is_empty() {
-            self.opening.push(call.clone());
-        }
+        let changes = (self.classifier.changes)(&call.call);
+        self.meter.add(&call.row(), Use::of(is_read, changes));
         let is_final = is_read && final_reads.is_some_and(|phase| call.start >= phase.from);
         if let Some(key) = O::key(&call.call) {
             *self.keys.entry(key.clone()).or_default() |=

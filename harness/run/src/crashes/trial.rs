@@ -231,6 +231,7 @@ impl Log {
             long_after: u64::MAX,
             sifted: Default::default(),
             past,
+            has_spare_clients: false,
         })
     }
 

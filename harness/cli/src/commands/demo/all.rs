@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use args::RunArgs;
 use checkers::{
-    cap::{Access, Role, Side},
+    cap::{Role, SideRow, Tradeoff},
     staleness,
 };
 use exit::{Exit, Failure};
@@ -144,7 +144,7 @@ fn seen(played: &Played) -> [Seen; PROMISES] {
         report
             .cap
             .iter()
-            .flat_map(|card| &card.partitions)
+            .flat_map(|card| &card.shapes)
             .flat_map(|cut| &cut.sides)
     };
     let answers = |role| {
@@ -168,8 +168,8 @@ fn seen(played: &Played) -> [Seen; PROMISES] {
 }
 
 /// Returns whether this side of the cut network answered its clients, or `None` if that is unclear.
-fn answers(side: &Side) -> Option<Seen> {
-    let share = |access: &Access| (access.accepted * 100).checked_div(access.tried);
+fn answers(side: &SideRow) -> Option<Seen> {
+    let share = |it: &Tradeoff| (it.calls.answered * 100).checked_div(it.calls.asked);
     let (reads, writes) = (share(&side.reads)?, share(&side.writes)?);
     match (reads.min(writes), reads.max(writes)) {
         (least, _) if least >= ANSWERS => Some((Conclusion::Pass, "yes".to_owned())),
