@@ -69,7 +69,7 @@ pub(crate) use preflight::PROBE_PORT;
 pub use preflight::{Capabilities, Case, Faketime, Prepared, Refusal, preflight};
 pub use recorded::script;
 pub use schedule::{Arrangement, BadSchedule, Line, Quiet, Schedule, ScheduleSpec};
-pub use search::{Coverage, Covered, Ending, Episode, Search, SearchContext, Tries};
+pub use search::{Coverage, Covered, Episode, Search, Tries};
 pub use spec::{BadSpec, Faults, TrackSpec};
 pub use switch::Switch;
 pub use taken::{Progress, Taken};

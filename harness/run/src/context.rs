@@ -1,7 +1,7 @@
 //! What all schedules with a live cluster share: its clients, the injector of faults, the watch on its nodes, and the reasons to end early.
 
 use std::{
-    sync::{Arc, OnceLock, atomic::AtomicBool},
+    sync::{Arc, OnceLock, atomic::{AtomicBool, Ordering}},
     time::Duration,
 };
 
@@ -47,7 +47,7 @@ pub(super) struct RunContext {
     pub(super) counters: Counters,
     /// Those of each workload.
     pub(super) all_counters: Vec<Counters>,
-    /// While this is on, the further workloads begin no call.
+    /// While this is on, the workloads that no story steers begin no call.
     pub(super) further_rest: Arc<AtomicBool>,
     pub(super) sifted: WindowedResult,
     /// The time that the system may take to recover.
@@ -201,6 +201,14 @@ impl RunContext {
         Some(serving(nodes))
             .filter(|it| !it.is_empty() || nodes.is_empty())
             .unwrap_or_else(|| serving(rest))
+    }
+
+    /// Lets the workloads that no story steers rest during `work`. Amid their calls, the nodes would never meet at one position.
+    pub(super) fn at_rest<T>(&self, work: impl FnOnce() -> T) -> T {
+        let has_rested = self.further_rest.swap(true, Ordering::Relaxed);
+        let done = work();
+        self.further_rest.store(has_rested, Ordering::Relaxed);
+        done
     }
 
     /// Returns the planned duration of the workload.

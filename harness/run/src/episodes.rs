@@ -23,7 +23,7 @@ use nemesis::{
     story::{StepRecord, Story, StoryInterpreter, Verb},
 };
 
-use super::{context::RunContext, heal::seen, overload::Waits, story::Clients};
+use super::{context::RunContext, heal::seen, overload::Waits, story::{Clients, StepCalls}};
 
 /// How long the nodes are waited for while others are absent, if the system makes no promise for that case.
 const DEGRADED_WAIT: Duration = Duration::from_secs(2);
@@ -110,43 +110,12 @@ enum Lack {
     Equality,
 }
 
-impl<'a> StoryRun<'a> {
-    pub(super) fn new(
-        context: &'a RunContext,
-        story: &Story,
-        clients: &'a Clients,
-        interpreter: StoryInterpreter<'a>,
-    ) -> Self {
-        Self {
-            context,
-            clients,
-            interpreter,
-            is_loaded: false,
-            flooded: Vec::new(),
-            all_read: false,
-            must_send: story.steps().is_some() && !context.config.run.optional_steps,
-            is_patient: !matches!(story, Story::Drawn(walk) if !walk.majority),
-            has_changed: false,
-            must_glance: false,
-            heard: RefCell::default(),
-            last_cut: None,
-        }
+impl<'a> StepCalls<'a> for StoryRun<'a> {
+    fn interpreter(&mut self) -> &mut StoryInterpreter<'a> {
+        &mut self.interpreter
     }
 
-    /// Learns how the healthy cluster answers. Returns false if it is not well.
-    pub(super) fn open(&mut self) -> bool {
-        if self.interpreter.is_quiet() {
-            return self.look();
-        }
-        let all = self.interpreter.running();
-        let is_ready = self.writes(&all, self.context.settle);
-        self.all_read = config::can_be_read(self.context.config.workload.0)
-            && self.unread(&all, self.interpreter.failover()).is_none();
-        is_ready
-    }
-
-    /// Makes the calls of a step. Returns false if more steps would only hide what has gone wrong.
-    pub(super) fn call(&mut self, told: &mut StepRecord, nodes: &[usize]) -> bool {
+    fn call(&mut self, told: &mut StepRecord, nodes: &[usize]) -> bool {
         let (verb, settle, time) = (
             &told.step.verb,
             self.context.settle,
@@ -233,6 +202,42 @@ impl<'a> StoryRun<'a> {
             _ => {}
         }
         true
+    }
+}
+
+impl<'a> StoryRun<'a> {
+    pub(super) fn new(
+        context: &'a RunContext,
+        story: &Story,
+        clients: &'a Clients,
+        interpreter: StoryInterpreter<'a>,
+    ) -> Self {
+        Self {
+            context,
+            clients,
+            interpreter,
+            is_loaded: false,
+            flooded: Vec::new(),
+            all_read: false,
+            must_send: story.steps().is_some() && !context.config.run.optional_steps,
+            is_patient: !matches!(story, Story::Drawn(walk) if !walk.majority),
+            has_changed: false,
+            must_glance: false,
+            heard: RefCell::default(),
+            last_cut: None,
+        }
+    }
+
+    /// Learns how the healthy cluster answers. Returns false if it is not well.
+    pub(super) fn open(&mut self) -> bool {
+        if self.interpreter.is_quiet() {
+            return self.look();
+        }
+        let all = self.interpreter.running();
+        let is_ready = self.writes(&all, self.context.settle);
+        self.all_read = config::can_be_read(self.context.config.workload.0)
+            && self.unread(&all, self.interpreter.failover()).is_none();
+        is_ready
     }
 
     /// Times the failover to these nodes.
@@ -420,18 +425,8 @@ impl<'a> StoryRun<'a> {
         !(is_gone || is_whole && watch.differs(&context.enough))
     }
 
-    /// Lets the further workloads rest during `work`. Amid their calls, the nodes would never meet at one position.
-    fn at_rest<T>(&self, work: impl FnOnce() -> T) -> T {
-        let has_rested = self.context.further_rest.swap(true, Ordering::Relaxed);
-        let done = work();
-        self.context
-            .further_rest
-            .store(has_rested, Ordering::Relaxed);
-        done
-    }
-
     fn audit(&self) -> bool {
-        let audit = self.at_rest(|| {
+        let audit = self.context.at_rest(|| {
             self.clients
                 .alone(|context, clients| Box::pin(super::audit::audit(context, clients)))
         });
@@ -576,7 +571,7 @@ impl<'a> StoryRun<'a> {
         {
             return Some(Lack::Health);
         }
-        self.at_rest(|| self.lack_of_data(nodes, began, within))
+        self.context.at_rest(|| self.lack_of_data(nodes, began, within))
     }
 
     /// Waits for the digests of these nodes, until `within` after the time at which the wait for the cluster `began`.

@@ -39,7 +39,6 @@ pub mod refuse;
 pub mod releases;
 mod request;
 mod residents;
-mod search;
 mod sides;
 mod start;
 mod story;
@@ -69,6 +68,7 @@ pub use self::request::{RunName, RunRequest, Strict, choose, random, seed_text};
 use self::{
     deployment::Deployment,
     request::{RunDescription, TargetFacts},
+    story::search,
 };
 
 /// A finished run.

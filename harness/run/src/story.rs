@@ -1,7 +1,8 @@
 //! Tells a story in place of the workload and its faults. The interpreter carries out what each step does to the nodes, and the
-//! [scene](super::episodes) makes its calls.
+//! [`StoryRun`] makes its calls. A search is a story beside clients that it does not steer.
 
 mod clients;
+pub(crate) mod search;
 
 use std::{
     sync::{Arc, atomic::Ordering},
@@ -12,7 +13,7 @@ use ::clients::ClientPool;
 use exit::Failure;
 use nemesis::{
     Coverage, Switch,
-    story::{Step, StepRecord, Story, StoryInterpreter, Tally, Verb},
+    story::{Step, StepRecord, Story, StoryInterpreter, StorySetup, Tally, Verb},
 };
 use process::bug_report;
 use reports::Window;
@@ -23,6 +24,14 @@ use super::{
     context::RunContext,
     episodes::{StoryRun, with_switch},
 };
+
+/// The clients' part of the steps of a story.
+pub(super) trait StepCalls<'a> {
+    fn interpreter(&mut self) -> &mut StoryInterpreter<'a>;
+
+    /// Makes the calls of a step. Returns false if more steps would only hide what has gone wrong.
+    fn call(&mut self, told: &mut StepRecord, nodes: &[usize]) -> bool;
+}
 
 /// Tells the story, and returns the time that it took.
 pub(super) async fn play(
@@ -61,64 +70,31 @@ fn tell(
     clients: &Clients,
 ) -> Result<(), Failure> {
     let (watch, is_over) = (&context.watch, || context.enough.is_stopped());
-    let (began, has_switch, is_quiet) = (Instant::now(), switch.is_some(), !story.has_episodes());
-    let writes: &dyn Fn() -> u64 = &|| clients.client_control().written();
-    let interpreter = StoryInterpreter::new(
-        &context.injector,
-        switch,
-        (story, &context.config.faults, context.seed),
-        is_quiet,
-        (&is_over, writes),
-    );
-    let mut scene = StoryRun::new(
-        context,
+    let (began, is_quiet) = (Instant::now(), !story.has_episodes());
+    let setup = StorySetup {
         story,
-        clients,
-        interpreter.map_err(Failure::usage)?,
-    );
-    let (mut tally, mut steps, mut written) = (Tally::default(), 0, Ok(()));
+        faults: &context.config.faults,
+        seed: context.seed,
+        settle: context.settle,
+        is_over: &is_over,
+        written: &|| clients.client_control().written(),
+    };
+    let interpreter = StoryInterpreter::new(&context.injector, switch, setup).map_err(Failure::usage)?;
+    let mut scene = StoryRun::new(context, story, clients, interpreter);
+    let (mut tally, mut steps) = (Tally::default(), 0);
     let mut record = |told: &StepRecord| {
         tally.add(told);
         steps += 1;
-        watch.dir.append_json(StepRecord::FILE, told)
+        Ok(watch.dir.append_json(StepRecord::FILE, told)?)
     };
     let progress = context
         .progress
         .get_or_init(|| scene.interpreter.progress().clone());
-    let skipped = |step: &Step| {
-        watch.ui.note(&format!(
-            "the step `{step}` makes no sense here, and is left out"
-        ))
+    let taken = match scene.open() {
+        true => take_steps(context, began, &mut scene, &mut record),
+        false => Ok(false),
     };
-    let mut goes_on = scene.open();
-    while goes_on
-        && written.is_ok()
-        && !is_over()
-        && let Some(step) =
-            (scene.interpreter).next_step(began.elapsed() < context.time(), &skipped)
-    {
-        if step.needs_switch() && !has_switch {
-            progress.miss("only a lab of the run's own has a switch");
-            continue;
-        }
-        let Ok(mut acted) = scene.interpreter.take(step).inspect_err(|why| {
-            progress.miss(why);
-            watch
-                .ui
-                .warn(&format!("the story ends here, because {why}"))
-        }) else {
-            break;
-        };
-        if let Verb::Episode(_) = acted.told.step.verb {
-            watch.ui.line(&acted.told.step.to_string());
-        }
-        if !acted.nodes.is_empty() {
-            goes_on = scene.call(&mut acted.told, &acted.nodes);
-        }
-        if acted.is_recorded {
-            written = record(&acted.told);
-        }
-    }
+    let (goes_on, mut written) = (!matches!(taken, Ok(false)), taken.map(drop));
     if !goes_on && !is_over() {
         // The step of a quiet story is complete before the look at its effects.
         if !is_quiet {
@@ -160,5 +136,47 @@ fn tell(
             StepRecord::FILE
         ),
     });
-    Ok(written?)
+    written
+}
+
+/// Takes one step after the other, until the story or the run ends. Returns false if the calls have shown that the cluster is not well.
+fn take_steps(
+    context: &RunContext,
+    began: Instant,
+    calls: &mut dyn StepCalls<'_>,
+    record: &mut dyn FnMut(&StepRecord) -> Result<(), Failure>,
+) -> Result<bool, Failure> {
+    let (ui, progress) = (&context.watch.ui, calls.interpreter().progress().clone());
+    let skipped = |step: &Step| {
+        ui.note(&format!(
+            "the step `{step}` makes no sense here, and is left out"
+        ))
+    };
+    let mut goes_on = true;
+    while goes_on
+        && !calls.interpreter().is_over()
+        && let Some(step) =
+            (calls.interpreter()).next_step(began.elapsed() < context.time(), &skipped)
+    {
+        if step.needs_switch() && !calls.interpreter().has_switch() {
+            progress.miss("only a lab of the run's own has a switch");
+            continue;
+        }
+        let Ok(mut acted) = calls.interpreter().take(step).inspect_err(|why| {
+            progress.miss(why);
+            ui.warn(&format!("the story ends here, because {why}"))
+        }) else {
+            break;
+        };
+        if let Verb::Episode(_) = acted.told.step.verb {
+            ui.line(&acted.told.step.to_string());
+        }
+        if !acted.nodes.is_empty() {
+            goes_on = calls.call(&mut acted.told, &acted.nodes);
+        }
+        if acted.is_recorded {
+            record(&acted.told)?;
+        }
+    }
+    Ok(goes_on)
 }

@@ -384,8 +384,30 @@ impl Injector {
         plan.nodes.clone()
     }
 
+    /// Runs the system's health check, which may take the time `within`. If there is `enough` before that, there is no answer, and the
+    /// check goes on in the background. The injector waits for it when it is dropped.
+    pub fn health(
+        &self,
+        within: Duration,
+        enough: &dyn Fn() -> bool,
+    ) -> Option<Result<(), control::Illness>> {
+        if enough() {
+            return None;
+        }
+        let (cluster, system) = (self.cluster.clone(), Arc::clone(&self.system));
+        let (sender, answer) = mpsc::channel();
+        // The receiver is gone if the wait has ended.
+        self.aside(move || _ = sender.send(system.check_health(&cluster, within)));
+        loop {
+            match answer.recv_timeout(Duration::from_millis(10)) {
+                Err(mpsc::RecvTimeoutError::Timeout) if !enough() => {}
+                answer => return answer.ok(),
+            }
+        }
+    }
+
     /// Does work that has a time limit on a thread of its own. The injector waits for the thread when it is dropped.
-    pub(crate) fn aside(&self, work: impl FnOnce() + Send + 'static) {
+    fn aside(&self, work: impl FnOnce() + Send + 'static) {
         let mut threads = self.traps.threads.lock();
         threads.retain(|thread| !thread.is_finished());
         threads.push(std::thread::spawn(work));

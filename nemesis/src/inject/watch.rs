@@ -20,11 +20,6 @@ const LOOK: Duration = Duration::from_millis(500);
 const ROUND: Duration = Duration::from_millis(20);
 
 impl Injector {
-    /// Returns the number of the clients' calls that have succeeded.
-    pub(crate) fn succeeded(&self) -> u64 {
-        (self.calls)().1
-    }
-
     /// Watches for the event. Returns what was seen, or `Fail` if the event has not happened yet.
     pub(super) fn watch(&self, fault: FaultId, event: &Awaited) -> Outcome<NemesisResult> {
         let until = Instant::now() + LOOK;

@@ -40,7 +40,7 @@ const BLACKOUTS: f64 = 0.25;
 
 /// The numbers of calls by which a follower falls behind. Servers keep some thousands of entries for followers that lag, and few let
 /// that be changed.
-const BEHIND: [u64; 3] = [2_000, 20_000, 20_000];
+const BEHIND: [u32; 3] = [2_000, 20_000, 20_000];
 
 /// The number of chores, moves of the leader and cuts that a node gets while one of its operations stalls.
 const MEANWHILE: usize = 2;
@@ -101,7 +101,7 @@ pub(crate) enum Opening {
     Together(Vec<Injection>),
     /// A follower is cut off by the first fault, until so many calls have succeeded without it. The others then do chores. A trap is
     /// set just before the follower returns.
-    Lag(Box<Injection>, u64, Vec<Injection>),
+    Lag(Box<Injection>, u32, Vec<Injection>),
 }
 
 /// The plan of an episode.

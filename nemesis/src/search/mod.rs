@@ -1,10 +1,10 @@
-//! The schedule `search`: many short episodes on a living cluster, with faults at the moments that were tried least.
+//! The schedule `search`: many short episodes on a living cluster, with faults at the moments that were tried least. This module
+//! chooses them, and `story` carries them out.
 
 mod choose;
 mod cost;
 mod coverage;
 mod means;
-mod play;
 #[cfg(test)]
 mod tests;
 
@@ -16,10 +16,7 @@ pub(crate) use self::{
     choose::{Chooser, ClusterFacts, EpisodePlan, Injection, Opening, Shown, Strike},
     means::{LAG, of_chore},
 };
-pub use self::{
-    coverage::{Coverage, Covered, Episode, Tries},
-    play::{Ending, SearchContext},
-};
+pub use self::coverage::{Coverage, Covered, Episode, Tries};
 
 /// The options of `schedule: search`.
 #[derive(Debug, Clone, PartialEq, Deserialize)]

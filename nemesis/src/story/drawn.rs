@@ -7,7 +7,7 @@ use history::{Nanos, fault::FaultId};
 use super::{
     Step, Tactic, Verb, Walk,
     groups::Groups,
-    interpreter::StoryInterpreter,
+    interpreter::{StoryInterpreter, StorySetup},
     tactics::{Available, Chore, EpisodeGenerator},
 };
 use crate::{
@@ -26,6 +26,8 @@ pub(super) struct Drawn {
     began: Option<(Nanos, u32)>,
     /// Whether each of its strikes has met its moment.
     struck: Vec<bool>,
+    /// The faults whose moments have not come.
+    pub(super) unreached: Vec<FaultId>,
     /// The chores that it has done.
     chores: Vec<Verb>,
     logs: BTreeMap<String, Positions>,
@@ -34,7 +36,8 @@ pub(super) struct Drawn {
 impl Drawn {
     pub(super) fn new(
         injector: &Injector,
-        (walk, faults, seed): (&Walk, &Faults, u64),
+        walk: &Walk,
+        &StorySetup { faults, seed, .. }: &StorySetup<'_, '_>,
         groups: &Groups,
         has_switch: bool,
     ) -> Result<Self, String> {
@@ -42,11 +45,14 @@ impl Drawn {
         let may_retry = |it: &Tactic| matches!(it, Tactic::All | Tactic::Retry);
         let mut logs = BTreeMap::new();
         let chooser = match &walk.moments {
-            Some(options) if injector.sees() != (false, false) => {
+            Some(options) if walk.is_search || injector.sees() != (false, false) => {
                 options.check()?;
                 // What the nodes did before the run will not come again.
                 injector.survey(&mut logs);
-                let faults = super::tactics::for_moments(walk, faults);
+                let faults = match walk.is_search {
+                    true => faults.clone(),
+                    false => super::tactics::for_moments(walk, faults),
+                };
                 Some(Chooser::new(
                     options,
                     options.remembered()?,
@@ -72,6 +78,7 @@ impl Drawn {
             episode_generator: EpisodeGenerator::new(walk, means, chooser, seed)?,
             began: None,
             struck: Vec::new(),
+            unreached: Vec::new(),
             chores: Vec::new(),
             logs,
         })
@@ -126,7 +133,12 @@ impl StoryInterpreter<'_> {
             self.claims.len() > 1 && !drawn.episode_generator.has_failed_over();
         drawn.began = Some((self.injector.now(), self.network.numbered()));
         drawn.chores.clear();
-        self.due = drawn.episode_generator.episode().into();
+        let generator = &mut drawn.episode_generator;
+        let steps = match generator.is_search() {
+            true => (generator.next_plan()).map(|it| super::search::steps(it, self.injector)),
+            false => Some(generator.episode()),
+        };
+        self.due = steps.unwrap_or_default().into();
     }
 
     /// Returns whether a drawn step would only repeat a slow chore once more. Such a series could take all the time of its cluster.
@@ -153,11 +165,12 @@ impl StoryInterpreter<'_> {
             .chooser
             .is_some()
             .then(|| self.injector.survey(&mut drawn.logs));
+        let faults = (first..self.network.numbered()).map(FaultId);
         let shown = Shown {
             episode: Episode {
                 from,
                 until: self.injector.now(),
-                faults: (first..self.network.numbered()).map(FaultId).collect(),
+                faults: faults.filter(|it| !drawn.unreached.contains(it)).collect(),
                 moments: Vec::new(),
             },
             struck: std::mem::take(&mut drawn.struck),

@@ -67,6 +67,23 @@ pub(super) struct ResolvedStep {
     others: Vec<usize>,
 }
 
+/// What a story needs from its run.
+#[derive(Clone, Copy)]
+pub struct StorySetup<'a, 's> {
+    /// The story.
+    pub story: &'s Story,
+    /// The faults that its steps may use, with their options.
+    pub faults: &'a Faults,
+    /// The seed of its choices.
+    pub seed: u64,
+    /// The time that the system may take to recover.
+    pub settle: Duration,
+    /// Tells when the run ends.
+    pub is_over: &'a (dyn Fn() -> bool + Sync),
+    /// Returns the number of writes that have succeeded.
+    pub written: &'a dyn Fn() -> u64,
+}
+
 /// A story in progress.
 pub struct StoryInterpreter<'a> {
     pub(super) injector: &'a Arc<Injector>,
@@ -105,6 +122,7 @@ pub struct StoryInterpreter<'a> {
     pub(super) started: Option<Instant>,
     failovers: Vec<Duration>,
     pub(super) seed: u64,
+    pub(super) settle: Duration,
     rng: Pcg64,
 }
 
@@ -113,10 +131,10 @@ impl<'a> StoryInterpreter<'a> {
     pub fn new(
         injector: &'a Arc<Injector>,
         switch: Option<Switch>,
-        (story, faults, seed): (&Story, &'a Faults, u64),
-        is_quiet: bool,
-        (is_over, written): (&'a (dyn Fn() -> bool + Sync), &'a dyn Fn() -> u64),
+        setup: StorySetup<'a, '_>,
     ) -> Result<Self, String> {
+        let StorySetup { story, faults, seed, .. } = setup;
+        let is_quiet = !story.has_episodes();
         let (network, groups) = (
             Network::new(injector, switch),
             Groups::new(injector, story)?,
@@ -128,7 +146,7 @@ impl<'a> StoryInterpreter<'a> {
                 let has_switch = network.switch.is_some();
                 Some(Drawn::new(
                     injector,
-                    (walk, faults, seed),
+walk, &setup,
                     &groups,
                     has_switch,
                 )?)
@@ -151,8 +169,9 @@ impl<'a> StoryInterpreter<'a> {
         Ok(Self {
             injector,
             faults,
-            is_over,
-            written,
+            is_over: setup.is_over,
+            written: setup.written,
+            settle: setup.settle,
             focus: (0..network.names.len()).collect(),
             groups,
             network,
@@ -304,11 +323,22 @@ impl<'a> StoryInterpreter<'a> {
         self.network.words()
     }
 
+    /// Returns whether the links lead through a switch.
+    pub fn has_switch(&self) -> bool {
+        self.network.switch.is_some()
+    }
+
+    /// Returns whether the run has ended.
+    pub fn is_over(&self) -> bool {
+        (self.is_over)()
+    }
+
     pub(super) fn goes_on(&self, until: Instant) -> bool {
         Instant::now() < until && !(self.is_over)()
     }
 
-    pub(super) fn sleep(&self, time: Duration) {
+    /// Lets time pass, unless the run ends.
+    pub fn sleep(&self, time: Duration) {
         let until = Instant::now() + time;
         while self.goes_on(until) {
             std::thread::sleep(
@@ -552,6 +582,8 @@ impl StoryInterpreter<'_> {
             aimed.step.moment = Some(Box::new(waiting.cue));
             at = sprung.map_or_else(|| self.injector.now(), |it| it.at);
         }
+        // A search goes by the health check. The end of the run heals again what has stayed.
+        let fault = fault.or_else(|why| self.is_search().then_some(None).ok_or(why));
         let fault = fault.map_err(|why| failed(owner.unwrap_or(&aimed.step), &why))?;
         let ResolvedStep {
             mut step,
@@ -628,6 +660,9 @@ impl StoryInterpreter<'_> {
             Verb::Wait(time) => self.sleep(time.of(self.failover())),
             Verb::Settle | Verb::Audit => self.settle()?,
             Verb::Look => self.finish()?,
+            Verb::Agree if self.is_search() => {
+                self.await_health(&|| self.waiting.iter().any(Waiting::has_ended))
+            }
             Verb::End(kind) => self.end_kind(*kind)?,
             Verb::Grow if self.removed().iter().all(|at| !nodes.contains(at)) => {
                 self.progress().miss("no such node had been removed")

@@ -4,7 +4,7 @@
 //! `step` and `when` have the language. `interpreter` carries out every story, with `strikes` for the faults on nodes, `network`, `detention` and
 //! `election` for the links, and `ambush` for moments.
 //!
-//! A story in *episodes* does not wait between its steps, and `tactics` draws them for `drawn`. A *quiet* one does: `walk` draws its steps, and `quiet`
+//! A story in *episodes* does not wait between its steps, and `tactics` or `search` draws them for `drawn`. A *quiet* one does: `walk` draws its steps, and `quiet`
 //! expands them with the help of `node_states`, which knows the state of each node.
 
 mod delayed_request;
@@ -15,6 +15,7 @@ mod interpreter;
 mod network;
 mod node_states;
 mod quiet;
+mod search;
 mod step;
 mod step_record;
 mod strikes;
@@ -38,7 +39,7 @@ use serde::{
 
 pub(crate) use self::tactics::Tactic;
 pub use self::{
-    interpreter::{StepOutcome, StoryInterpreter},
+    interpreter::{StepOutcome, StoryInterpreter, StorySetup},
     step::{Role, Step, Verb, While},
     step_record::StepRecord,
     tally::Tally,
@@ -106,6 +107,9 @@ pub struct Walk {
     pub(crate) tour: Vec<String>,
     /// If it is set, episodes also strike at moments, which are chosen as a search with these options would.
     pub(crate) moments: Option<Search>,
+    /// Whether this is `schedule: search`, which has no other episodes than those.
+    #[serde(skip)]
+    pub(crate) is_search: bool,
     /// The keys of a written story, which share the map. [`Story`] takes them out.
     quiet: Option<Vec<Step>>,
     episodes: Option<Vec<Step>>,
@@ -123,6 +127,7 @@ impl Default for Walk {
             one_power_loss: false,
             tour: Vec::new(),
             moments: None,
+            is_search: false,
             quiet: None,
             episodes: None,
         }
@@ -130,6 +135,16 @@ impl Default for Walk {
 }
 
 impl Story {
+    /// Returns the story that a search tells.
+    pub fn search(options: &Search) -> Self {
+        Self::Drawn(Walk {
+            tactics: vec![Tactic::Moment],
+            moments: Some(options.clone()),
+            is_search: true,
+            ..Walk::default()
+        })
+    }
+
     /// Returns whether the story is in episodes, so that nothing settles between its steps.
     pub fn has_episodes(&self) -> bool {
         match self {

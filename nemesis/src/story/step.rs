@@ -51,7 +51,13 @@ pub enum While {
 }
 
 impl While {
-    pub(super) fn of(self, failover: Duration) -> Duration {
+    /// Returns this time by the clock, in whole milliseconds.
+    pub(super) fn fixed(time: Duration) -> Self {
+        Self::Fixed(Time(Duration::from_millis(time.as_millis() as u64)))
+    }
+
+    /// Returns the time in a system whose failover takes so long.
+    pub fn of(self, failover: Duration) -> Duration {
         match self {
             Self::Fixed(time) => time.0,
             Self::Failovers(parts) => failover * parts / 1000,
@@ -182,7 +188,7 @@ pub enum Role {
 }
 
 /// A step.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(into = "String")]
 pub struct Step {
     /// What it does.
@@ -203,6 +209,8 @@ pub struct Step {
     pub how: Option<String>,
     /// The time after which an injected fault ends by itself. The next steps go on meanwhile.
     pub lasting: Option<While>,
+    /// The fault with all its options, if a search has chosen it. The text of a step lacks it, so a search is repeated as a script.
+    pub spec: Option<Box<FaultSpec>>,
 }
 
 /// The verbs that no further word belongs to.
@@ -339,6 +347,7 @@ impl Step {
             moment: None,
             how: None,
             lasting: None,
+            spec: None,
         }
     }
 
@@ -443,7 +452,10 @@ impl Step {
             }
             _ => self.node.clone(),
         };
-        let mut fault = defined(self.verb.kind()?, faults);
+        let mut fault = match &self.spec {
+            Some(spec) => FaultSpec::clone(spec),
+            None => defined(self.verb.kind()?, faults),
+        };
         if aim.is_some() || self.role.is_some() {
             fault = fault.aimed(aim);
         }

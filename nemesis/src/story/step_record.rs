@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::Step;
 
 /// A step that was carried out: a line of `story.jsonl`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct StepRecord {
     /// The time at which it began.
     pub at: Nanos,

@@ -51,7 +51,8 @@ impl StoryInterpreter<'_> {
     pub(super) fn ending(&self, step: &Step) -> Option<Verb> {
         let kind = match step.verb {
             Verb::Replace => return None,
-            _ if step.lasting.is_some() => return None,
+            // The strike of a search must be injected by the thread of its trap.
+            _ if step.lasting.is_some() && (step.spec.is_none() || step.moment.is_none()) => return None,
             // It is verified by probes, and takes the options of `partition`.
             Verb::Cut if self.is_quiet() && step.is_single() => Kind::Partition,
             Verb::Inject(kind) => kind,
@@ -151,6 +152,11 @@ impl StoryInterpreter<'_> {
                 heal(self.injector, blow.fault)?;
                 continue;
             }
+            if let Some(lasting) = step.lasting {
+                let lasting = lasting.of(self.failover());
+                self.in_background(blow.spec.kind(), blow.fault, lasting, |_| true);
+                continue;
+            }
             let nodes = match blow.node.or(self.there.filter(|_| !is_injected)) {
                 Some(node) => vec![node],
                 None => self.hit_by(blow.fault),
@@ -238,7 +244,6 @@ impl StoryInterpreter<'_> {
         if spec.restarts() {
             self.started = Some(Instant::now() + lasting);
         }
-        let is_closed = Arc::clone(&self.is_closed);
         let (progress, current) = (self.progress().clone(), self.progress().current());
         progress.order(current, fault);
         let has_struck = self.waiting.as_ref().map(|it| Arc::clone(&it.has_struck));
@@ -258,22 +263,30 @@ impl StoryInterpreter<'_> {
             }
             !matches!(outcome, Outcome::Fail(_))
         };
-        match (!self.is_quiet()).then(|| Arc::clone(self.injector)) {
-            Some(injector) => self.works.push((
-                kind,
-                std::thread::spawn(move || {
-                    let until = attempt(&injector).then(|| Instant::now() + lasting);
-                    while until.is_some_and(|it| Instant::now() < it)
-                        && !is_closed.load(Ordering::Relaxed)
-                    {
-                        std::thread::sleep(POLL_INTERVAL * 10);
-                    }
-                    heal(&injector, fault)
-                }),
-            )),
-            None => self.unfinished = Some(attempt(self.injector).then(|| (step.clone(), fault))?),
+        match self.is_quiet() {
+            true => self.unfinished = Some(attempt(self.injector).then(|| (step.clone(), fault))?),
+            false => self.in_background(kind, fault, lasting, attempt),
         }
         Some(fault)
+    }
+
+    /// Starts a thread that lets a fault last if `begin` returns true, and then heals it.
+    fn in_background(
+        &mut self,
+        kind: Kind,
+        fault: FaultId,
+        lasting: Duration,
+        begin: impl FnOnce(&Injector) -> bool + Send + 'static,
+    ) {
+        let (injector, is_closed) = (Arc::clone(self.injector), Arc::clone(&self.is_closed));
+        let thread = std::thread::spawn(move || {
+            let until = begin(&injector).then(|| Instant::now() + lasting);
+            while until.is_some_and(|it| Instant::now() < it) && !is_closed.load(Ordering::Relaxed) {
+                std::thread::sleep(POLL_INTERVAL * 10);
+            }
+            heal(&injector, fault)
+        });
+        self.works.push((kind, thread));
     }
 
     /// Waits until the operators are done.

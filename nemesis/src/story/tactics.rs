@@ -350,6 +350,18 @@ impl EpisodeGenerator {
         all.filter(|it| !self.names.contains(it)).cloned().collect()
     }
 
+    pub(super) fn is_search(&self) -> bool {
+        self.options.is_search
+    }
+
+    /// Returns the plan of the next episode of a search, unless it has made its strikes.
+    pub(super) fn next_plan(&mut self) -> Option<&EpisodePlan> {
+        let (most, chooser) = (self.options.moments.as_ref()?.strikes, self.chooser.as_mut()?);
+        let goes_on = most.is_none_or(|most| chooser.strikes() < most);
+        self.plot = goes_on.then(|| chooser.next());
+        self.plot.as_ref()
+    }
+
     /// Returns the steps of the next episode. There are none if a tour has ended, and no tactics follow.
     pub(super) fn episode(&mut self) -> Vec<Step> {
         self.names = self.pick(&self.means.arenas.clone());

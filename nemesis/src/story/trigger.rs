@@ -41,6 +41,13 @@ pub(super) struct Waiting {
     watcher: Watcher,
 }
 
+impl Waiting {
+    /// Returns whether the moment has come, or is no longer awaited.
+    pub(super) fn has_ended(&self) -> bool {
+        self.watcher.thread.iter().all(JoinHandle::is_finished)
+    }
+}
+
 /// A moment that has come.
 pub(super) struct Triggered {
     pub(super) at: Nanos,
@@ -175,21 +182,25 @@ impl StoryInterpreter<'_> {
         };
         self.network.filter()?;
         let within = waiting.cue.within.unwrap_or(WITHIN);
-        let (mut until, watcher) = (Instant::now() + within.0, &mut waiting.watcher);
-        while self.goes_on(until) && watcher.thread.iter().any(|it| !it.is_finished()) {
-            // Work that is still going on may be what causes the moment.
+        let (mut until, mut awaits_health) = (Instant::now() + within.0, self.is_search());
+        while self.goes_on(until) && !waiting.has_ended() {
+            // Work that is still going on may be what causes the moment, and so may the recovery from it.
             if self.works.iter().any(|it| !it.1.is_finished()) {
+                until = Instant::now() + within.0;
+            } else if std::mem::take(&mut awaits_health) {
+                self.await_health(&|| waiting.has_ended());
                 until = Instant::now() + within.0;
             }
             std::thread::sleep(POLL_INTERVAL * 2);
         }
-        let ended = watcher.end().unwrap_or(Ok(None));
+        let ended = waiting.watcher.end().unwrap_or(Ok(None));
         let sprung = ended.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
         let names = &self.network.names;
         self.there =
             (sprung.as_ref()).and_then(|it| names.iter().position(|name| *name == it.there));
         if sprung.is_none() {
             self.injector.disarm(waiting.trap);
+            (self.drawn.iter_mut()).for_each(|it| it.unreached.push(waiting.trap));
             let why = format!("its moment did not come within {within}");
             if (self.is_over)() {
                 self.progress().miss("the run ended before its moment");

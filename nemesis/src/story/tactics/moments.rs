@@ -60,10 +60,6 @@ fn inject(fault: &FaultSpec) -> Step {
     }
 }
 
-fn fixed(time: Duration) -> While {
-    While::Fixed(Time(Duration::from_millis(time.as_millis() as u64)))
-}
-
 impl EpisodeGenerator {
     pub(super) fn moment(&mut self, leader: &str) {
         let Some(plot) = self.chooser.as_mut().map(|it| it.next()) else {
@@ -90,7 +86,7 @@ impl EpisodeGenerator {
                 };
                 self.say(&format!(
                     "flood {others}; {away} {follower}; wait {}",
-                    fixed(cut.lasting)
+                    While::fixed(cut.lasting)
                 ));
                 chores.iter().for_each(|it| self.cause(it, Some(leader)));
                 self.say(&format!("end maintenance; reset {follower}; end"));
@@ -131,7 +127,7 @@ impl EpisodeGenerator {
         if EPISODE_KINDS.contains(&kind) && kind != Kind::MoveLeader {
             (step.role, step.node) = (None, Some(node));
         }
-        step.lasting = Some(fixed(blow.lasting));
+        step.lasting = Some(While::fixed(blow.lasting));
         self.steps.extend(self.is_free(kind).then_some(step));
     }
 
@@ -156,7 +152,7 @@ impl EpisodeGenerator {
         first.cue.nth = None;
         self.say(&format!("quiet; wait 100ms; send 1 {leader}"));
         let there = self.trap(&first, false);
-        self.say(&format!("wait {}; end", fixed(RETRYING)));
+        self.say(&format!("wait {}; end", While::fixed(RETRYING)));
         self.cause(crash, Some(&there));
     }
 
@@ -172,7 +168,7 @@ impl EpisodeGenerator {
             .meanwhile
             .iter()
             .for_each(|it| self.cause(it, Some(&there)));
-        self.say(&format!("wait {}; end", fixed(strike.blow.lasting)));
+        self.say(&format!("wait {}; end", While::fixed(strike.blow.lasting)));
         if let Some(load) = load {
             self.say(&format!("settle; {load}; calls 2 {there}; wait 150ms"));
             match &strike.then {
