@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use config::{Config, EntryOf, LabChoice, Layers, Seeds, Sources};
+use config::{Config, EntryOf, Layers, Seeds, Sources};
 use exit::Failure;
 use generator::Seed;
 use runner::store::safe_name;
@@ -70,7 +70,7 @@ impl Case {
     pub fn has_own_cluster(&self) -> bool {
         let embedded =
             registry::find(&self.config.target.adapter).is_some_and(|t| !t.needs_cluster());
-        embedded || matches!(self.config.cluster.lab, Some(LabChoice::Nodes(_)))
+        embedded || self.config.nodes.has_own_lab()
     }
 }
 

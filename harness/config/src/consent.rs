@@ -13,7 +13,7 @@ impl Config {
             supervised.and_then(|it| it.allow_faults),
             self.cluster.allow_faults,
         ];
-        let applies = matches!(self.source, NodeSource::Containers | NodeSource::Supervised);
+        let applies = matches!(NodeSource::of(self), NodeSource::Containers | NodeSource::Supervised);
         said.into_iter().flatten().min().filter(|_| applies)
     }
 
@@ -52,7 +52,7 @@ impl Config {
 
     /// Applies [`may_strike`](Self::may_strike) if the configuration alone shows that the servers already run.
     pub fn may_strike_its_nodes(&self) -> Result<(), Failure> {
-        let servers = match self.source {
+        let servers = match NodeSource::of(self) {
             NodeSource::Supervised => "the servers on these hosts",
             NodeSource::Containers if self.cluster.pods.is_some() => "these pods",
             NodeSource::Containers if self.cluster.compose.is_empty() => "these containers",

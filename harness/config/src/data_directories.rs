@@ -25,6 +25,6 @@ pub fn need_checking(config: &Config) -> bool {
             .kinds()
             .iter()
             .any(|it| *it != Kind::Power && OF_DISKS.contains(it));
-    (is_adapter || config.source == NodeSource::Composed)
+    (is_adapter || NodeSource::of(config) == NodeSource::Composed)
         && (strikes || config.schedule.crashes().is_some())
 }

@@ -368,8 +368,7 @@ impl Layers {
         let all = super::keyed::workloads_in::<serde_yaml::Error>(named);
         config.beside = all.map_err(|e| Failure::usage(e.to_string()))?.split_off(1);
         (config.origins, config.file) = (layers.origins, layers.file);
-        config.source = NodeSource::of(&config);
-        config.nodes = config.source.capabilities(&config);
+        config.nodes = NodeSource::of(&config).capabilities(&config);
         Ok(config)
     }
 

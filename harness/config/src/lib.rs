@@ -80,10 +80,7 @@ pub struct Config {
     pub target: TargetConfig,
     /// The nodes on which the target runs.
     pub cluster: ClusterConfig,
-    /// Where the nodes come from, according to `cluster` and `target`.
-    #[serde(skip)]
-    pub source: NodeSource,
-    /// What runs can do with these nodes.
+    /// What runs can do with the nodes.
     #[serde(skip)]
     pub nodes: NodeCapabilities,
     /// A variable that a value refers to, but that is not set. The configuration can then be shown, but not run.
@@ -167,7 +164,7 @@ impl Config {
     pub fn forbids_faults(&self) -> Option<&'static str> {
         match self.allows_faults() {
             Some(allows) => (!allows).then_some("no faults are allowed on these servers, because allow_faults is false"),
-            None => self.is_attached().then_some(
+            None => self.nodes.takes_only_calls.then_some(
                 "schism cannot inject faults into nodes that it did not start, unless cluster.nodes and cluster.supervised describe \
                  their hosts. Create five nodes on this machine with --lab 5 (as root), specify your own with --node HOST (an \
                  adapter then needs a `launch` section), or use --faults none",
@@ -453,7 +450,7 @@ impl Config {
         if let Some(why) = supervised.and_then(|it| it.mistake(self)) {
             return bad("cluster.supervised", why);
         }
-        if !self.target.at.is_empty() && !self.is_attached() && supervised.is_none() {
+        if !self.target.at.is_empty() && !self.nodes.takes_only_calls && supervised.is_none() {
             return bad(
                 "target.at",
                 "applies only to nodes that are already running, so it cannot be combined with the nodes in `cluster`, \
@@ -484,7 +481,7 @@ impl Config {
             ("cluster.members", &self.cluster.members),
             ("cluster.companions", &self.cluster.companions),
         ] {
-            if !names.is_empty() && self.source != NodeSource::Composed {
+            if !names.is_empty() && NodeSource::of(self) != NodeSource::Composed {
                 return bad(key, "applies only to a Compose file in a lab; name running containers with --docker".to_owned());
             }
         }

@@ -1,6 +1,6 @@
 //! Where the nodes come from, and what follows from that.
 
-use crate::Config;
+use crate::{Config, LabChoice};
 
 /// Where the nodes of a run come from.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -21,7 +21,8 @@ pub enum NodeSource {
 }
 
 impl NodeSource {
-    pub(crate) fn of(config: &Config) -> Self {
+    /// Returns the source that `cluster` and `target` name.
+    pub fn of(config: &Config) -> Self {
         let (cluster, target) = (&config.cluster, &config.target);
         if cluster.has_containers() {
             Self::Containers
@@ -40,7 +41,16 @@ impl NodeSource {
 
     /// Returns what runs can do with such nodes.
     pub(crate) fn capabilities(self, config: &Config) -> NodeCapabilities {
+        let cluster = &config.cluster;
         NodeCapabilities {
+            is_lab: cluster.lab.is_some() && cluster.supervised.is_none(),
+            own_lab: match cluster.lab {
+                Some(LabChoice::Nodes(count))
+                    if cluster.supervised.is_none() && cluster.nodes.is_empty() => Some(count),
+                _ => None,
+            },
+            hosts: cluster.nodes.len(),
+            is_remote: !cluster.nodes.is_empty() || cluster.engine_host.is_some(),
             is_local: self == Self::Unnamed,
             sets_up_servers: self == Self::Machines,
             starts_servers: matches!(self, Self::Machines | Self::Composed),
@@ -71,6 +81,14 @@ impl NodeSource {
 pub struct NodeCapabilities {
     /// The nodes are processes on this machine.
     pub is_local: bool,
+    /// They are those of a lab, in which no supervisor runs the servers.
+    pub is_lab: bool,
+    /// Their number, if they are those of a lab that ends with the run.
+    pub own_lab: Option<u8>,
+    /// The number of the user's hosts among them.
+    pub hosts: usize,
+    /// Their commands go to other machines.
+    pub is_remote: bool,
     /// The target installs and configures the servers, so a run may choose their release and settings.
     pub sets_up_servers: bool,
     /// A run starts the servers on the nodes of a cluster.
@@ -85,4 +103,11 @@ pub struct NodeCapabilities {
     pub runs_images: bool,
     /// The nodes, in words for a bug report.
     pub description: &'static str,
+}
+
+impl NodeCapabilities {
+    /// Returns whether the nodes are those of a lab that ends with the run.
+    pub fn has_own_lab(&self) -> bool {
+        self.own_lab.is_some()
+    }
 }

@@ -153,17 +153,10 @@ impl Schedule {
 }
 
 impl Config {
-    /// Returns whether the nodes are those of a lab that ends with the run.
-    pub fn has_own_lab(&self) -> bool {
-        matches!(self.cluster.lab, Some(LabChoice::Nodes(_)))
-            && self.cluster.supervised.is_none()
-            && self.cluster.nodes.is_empty()
-    }
-
     /// Returns whether residents run the commands of the nodes.
     pub fn has_residents(&self) -> bool {
         let needs = self.schedule.has_episodes() || self.schedule.crashes().is_some();
-        cfg!(feature = "agent") && self.has_own_lab() && (needs || self.run.residents)
+        cfg!(feature = "agent") && self.nodes.has_own_lab() && (needs || self.run.residents)
     }
 
     /// Returns whether faults come so quickly that the residents' word stands for probes, and the ledger stays in memory.

@@ -158,7 +158,7 @@ impl<'a> Sources<'a> {
         if let Some(count) = layers
             .config()
             .ok()
-            .filter(Config::has_own_lab)
+            .filter(|it| it.nodes.has_own_lab())
             .as_ref()
             .and_then(self.size)
         {

@@ -362,6 +362,10 @@ pub trait DataFiles: Send + Sync {
 pub trait Primaries: Send + Sync {
     /// Returns the nodes that say that they lead now. The list is empty if there are none.
     fn primaries(&self, cluster: &Cluster) -> Result<Vec<Node>, Error>;
+    /// Returns whether another node can take the leader's place, if the servers run in containers or under a supervisor, in these groups.
+    fn fails_over(&self, _layout: &crate::Layout) -> bool {
+        true
+    }
 }
 
 /// The capability to do the tasks of an operator while the system serves.

@@ -1,7 +1,6 @@
 //! The timers with which a hunt confirms a bug. Faults last only seconds, so the clusters that schism sets up notice a failure sooner
 //! than their makers intend, even at normal pace.
 
-use config::LabChoice;
 use exit::Failure;
 
 use crate::repeat::replay::Replay;
@@ -20,13 +19,12 @@ impl SlowTimers {
     /// fit each other.
     pub(super) fn of(found: &Replay) -> Result<Option<Self>, Failure> {
         let (config, mut replay) = (found.config()?, found.clone());
-        let is_alone = matches!(config.cluster.lab, Some(LabChoice::Nodes(1)))
-            || config.cluster.nodes.len() == 1;
+        let is_alone = config.nodes.own_lab == Some(1) || config.nodes.hosts == 1;
         let is_ours = config.nodes.sets_up_servers && !is_alone && !found.is_of_crashes();
         let chosen = config.target.options.get("settings");
         let is_free = |(name, _): &(&str, &str)| chosen.is_none_or(|it| it.get(name).is_none());
         let defaults = registry::find(&config.target.adapter).and_then(|it| it.makers_timers());
-        let defaults = defaults.filter(|it| is_ours && it.settings.iter().all(is_free));
+        let defaults = defaults.filter(|it| is_ours && it.makers.iter().all(is_free));
         let before = match (config.pace(), defaults) {
             (Some(pace), _) => format!("at pace {pace}"),
             (None, Some(_)) => "with short timers".to_owned(),
@@ -35,7 +33,7 @@ impl SlowTimers {
         replay.unset(&["target", "pace"]);
         let mut after = "at normal pace";
         if let Some(defaults) = defaults {
-            for (name, value) in defaults.settings {
+            for (name, value) in defaults.makers {
                 replay.set(&format!("target.settings.{name}"), *value)?;
             }
             if config.run.settle.0.as_secs() < defaults.recovers_within {
@@ -62,7 +60,7 @@ mod tests {
     #[test]
     fn the_page_of_each_target_has_the_makers_value_of_each_timer_that_pace_divides() {
         for entry in registry::all() {
-            let Some(kit::MakersTimers { settings, .. }) = entry.makers_timers() else {
+            let Some(kit::Timers { makers: settings, .. }) = entry.makers_timers() else {
                 continue;
             };
             let target = entry.name;

@@ -1,13 +1,4 @@
-//! What a target knows about its system as the makers ship it.
-
-/// The makers' values of the timers that a target shortens. A hunt confirms its bugs with them.
-#[derive(Debug, Clone, Copy)]
-pub struct MakersTimers {
-    /// The seconds that a cluster may take to recover with them.
-    pub recovers_within: u64,
-    /// The settings with their values.
-    pub settings: &'static [(&'static str, &'static str)],
-}
+//! What a target knows about the container images of its system.
 
 /// Returns the value that follows a pattern in the variables, the command or the files of a container.
 pub type Stated<'a> = &'a dyn Fn(&str) -> Option<String>;

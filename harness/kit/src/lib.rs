@@ -101,7 +101,7 @@ pub use error::{CallError, ConnectError};
 pub use error_table::{
     COMMON_CLASSES, ErrorClass, ErrorRow, ErrorTable, NOT_HELD, OVER_QUOTA, UNLISTED,
 };
-pub use facts::{ImageSettings, MakersTimers, Stated};
+pub use facts::{ImageSettings, Stated};
 pub use failure_policy::FailurePolicy;
 pub use history::{CORRUPT_VALUE, Key, Seen, TxnCall, TxnOp, TxnReturn, TxnStep, ops::JobState};
 pub use job::Job;

@@ -34,11 +34,8 @@ pub trait Product: Send + Sync + 'static {
     /// it keeps the options and the number of nodes as they are. The guide to `schism hunt` describes the format.
     const SAFE: &'static str = "";
 
-    /// The timers of its [`SOFTWARE`](Self::SOFTWARE). A target that names them has the option `pace`.
+    /// The timers of its [`SOFTWARE`](Self::SOFTWARE). A target that names any to divide has the option `pace`.
     const TIMERS: Option<crate::Timers> = None;
-
-    /// The makers' values of the timers that it shortens even at normal pace.
-    const MAKERS_TIMERS: Option<crate::MakersTimers> = None;
 
     /// How to read a login from a Compose file.
     const IMAGE: Option<crate::ImageSettings> = None;

@@ -2,6 +2,7 @@
 //! options. This module hides these types from the rest of the program.
 
 mod adapters;
+mod containers;
 
 use std::{path::Path, sync::OnceLock};
 
@@ -15,7 +16,7 @@ use kit::{
 use serde::de::DeserializeOwned;
 use serde_yaml::{Mapping, Value};
 
-pub use self::adapters::is_declared;
+pub use self::{adapters::is_declared, containers::{CONTAINERS, ContainerFacts}};
 
 /// Returns nodes on which a target can describe itself. Their addresses are numbers, because a target may look up a name at once.
 pub fn placeholders(count: usize) -> Vec<Node> {
@@ -96,7 +97,6 @@ struct ErasedProduct {
     client_options: &'static [&'static str],
     software: Option<&'static Software>,
     timers: Option<Timers>,
-    makers_timers: Option<kit::MakersTimers>,
     image: Option<kit::ImageSettings>,
     error_classes: &'static [ErrorClass],
 }
@@ -129,7 +129,7 @@ impl RegisteredTarget {
             }
         }
         let mut default_options = Mapping::from_iter(listed);
-        default_options.extend(usual_pace(P::TIMERS));
+        default_options.extend(usual_pace(P::TIMERS.filter(Timers::have_pace)));
         let mut keys = vec!["adapter"];
         for name in default_options.keys().filter_map(Value::as_str) {
             // Serde's errors about unknown keys need names that are `'static`.
@@ -147,7 +147,7 @@ impl RegisteredTarget {
                 service: |options, nodes| match P::SOFTWARE {
                     Some(software) => P::deployed(
                         read_own::<P>(options)?,
-                        release_of(software, P::TIMERS, options)?,
+                        release_of(software, P::TIMERS.filter(Timers::have_pace), options)?,
                         nodes,
                     ),
                     None => P::service(read_own::<P>(options)?, nodes),
@@ -186,7 +186,6 @@ impl RegisteredTarget {
                 client_options: P::CLIENT_OPTIONS,
                 software: P::SOFTWARE,
                 timers: P::TIMERS,
-                makers_timers: P::MAKERS_TIMERS,
                 image: P::IMAGE,
                 error_classes: P::ERROR_CLASSES,
             }),
@@ -317,20 +316,17 @@ impl RegisteredTarget {
     /// Returns the timers of the server, if the target has the option `pace`.
     pub fn timers(&self) -> Option<Timers> {
         self.file
-            .map_or_else(|| self.product.as_ref()?.timers, AdapterFile::timers)
+            .map_or_else(|| self.product.as_ref()?.timers.filter(Timers::have_pace), AdapterFile::timers)
     }
 
-    /// Returns the makers' values of the timers that a built-in target shortens.
-    pub fn makers_timers(&self) -> Option<kit::MakersTimers> {
-        self.product
-            .as_ref()
-            .filter(|_| self.file.is_none())?
-            .makers_timers
+    /// Returns the timers of a built-in target, if it shortens any even at normal pace.
+    pub fn makers_timers(&self) -> Option<Timers> {
+        (self.product.as_ref()?.timers).filter(|it| !it.makers.is_empty())
     }
 
     /// Returns how to read the login of a built-in target from a Compose file.
     pub fn image(&self) -> Option<kit::ImageSettings> {
-        self.product.as_ref().filter(|_| self.file.is_none())?.image
+        self.product.as_ref()?.image
     }
 
     /// Returns the pace that these options choose, unless it is the normal one.

@@ -72,7 +72,7 @@ pub(super) fn enter_checks(
     let (run, is_live) = (&config.run, config.schedule.crashes().is_none());
     let has_digests = nodes > 1 && service.system().replicas().is_some();
     // A built-in target's digests need rights and tools that a user's servers may not give.
-    let own_digests = registry::is_adapter(&config.target.adapter) && !config.is_attached();
+    let own_digests = registry::is_adapter(&config.target.adapter) && !config.nodes.takes_only_calls;
     for (name, is_asked, required) in [
         (HISTORY, true, true),
         (DURABILITY, is_live, true),

@@ -120,7 +120,7 @@ pub(super) async fn last(
 /// Returns an injector that follows the run's own.
 fn successor(context: &RunContext) -> Result<Injector, Failure> {
     let RunContext { config, watch, .. } = context;
-    let deadman = match config.nodes.sets_up_servers && !config.has_own_lab() {
+    let deadman = match config.nodes.sets_up_servers && !config.nodes.has_own_lab() {
         true => {
             let name = format!("{}-{}", watch.dir.id(), Audit::NAME);
             DeadMan::new(watch.cluster.clone(), &name, config.cluster.lease.0)

@@ -348,7 +348,7 @@ pub(super) fn watch(
         deaths: Arc::new(Deaths::new(cluster, clock.now())),
         is_local: config.nodes.is_local,
         patience: recovery_wait::times(settle, is_recovery_assumed),
-        dates_lines: Arc::new((has_words && !config.is_attached()).into()),
+        dates_lines: Arc::new((has_words && !config.nodes.takes_only_calls).into()),
     };
     watch.record(&Entry::Terms(Terms {
         excuses_are_shared: false,

@@ -56,7 +56,7 @@ pub(super) fn admit(
             ));
         }
     }
-    if config.is_attached() {
+    if config.nodes.takes_only_calls {
         namespaces::sweep(&terminal.store()?, &config.target, ui)?;
     }
     Ok(entry)
@@ -109,7 +109,7 @@ impl Deployment {
         } = &self.nodes;
         refuse::unserved(&self.config, service)?;
         refuse::misspelt(service)?;
-        if !self.config.is_attached() {
+        if !self.config.nodes.takes_only_calls {
             self.capabilities =
                 refuse::impossible(&mut self.config, cluster, &**service.system(), ui)?;
         }
@@ -125,8 +125,7 @@ impl Deployment {
             },
         ) = (&self.config, &self.nodes);
         service.system().install(cluster)?;
-        let is_distant = !config.cluster.nodes.is_empty() || config.cluster.engine_host.is_some();
-        if is_distant && !config.faults.0.is_empty() {
+        if config.nodes.is_remote && !config.faults.0.is_empty() {
             // sshd drops logins beyond ten at once, so the nodes of one host take turns.
             let turns = std::collections::BTreeMap::from_iter(
                 cluster
@@ -140,7 +139,7 @@ impl Deployment {
                 Ok(())
             })?;
         }
-        if is_distant && cluster.slack() >= Duration::from_secs(1) {
+        if config.nodes.is_remote && cluster.slack() >= Duration::from_secs(1) {
             let slack = cluster.slack().as_secs();
             ui.note(&format!(
                 "every time limit on the hosts is {slack}s longer than usual (cluster.ssh.slack)"
@@ -218,8 +217,8 @@ impl Deployment {
         };
         keep(&dir, adapter_copy::Size::Small);
         // The nodes of a run's own lab end with the run, and their faults with them.
-        let is_disposable = matches!(config.cluster.lab, Some(config::LabChoice::Nodes(_)));
-        let deadman = match !config.is_attached() && entry.needs_cluster() && !is_disposable {
+        let is_disposable = config.nodes.has_own_lab();
+        let deadman = match !config.nodes.takes_only_calls && entry.needs_cluster() && !is_disposable {
             true => DeadMan::new(cluster.clone(), &dir.id(), config.cluster.lease.0),
             false => DeadMan::none(),
         };

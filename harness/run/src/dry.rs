@@ -56,7 +56,7 @@ pub fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>, Failu
             Ok(())
         }
     };
-    let (cluster, service) = match (config.source, &config.cluster.lab) {
+    let (cluster, service) = match (NodeSource::of(config), &config.cluster.lab) {
         (NodeSource::Composed, _) => {
             let mut project = Project::read(config, usual)?;
             let service = clients(entry, config, unasked(project.sizes()[0]).nodes())?;

@@ -44,7 +44,7 @@ pub(super) fn with_switch(
     context: &RunContext,
     work: impl FnOnce(Option<Switch>) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    if !context.config.has_own_lab() {
+    if !context.config.nodes.has_own_lab() {
         context.watch.ui.note(
             "only a lab of the run's own has a switch. Here, each change of links takes about a second, cuts both directions and loses \
              data; the steps release, drip, strand, reset, sent, trickle and detain are left out",

@@ -80,8 +80,8 @@ impl LogFollower {
                 .iter()
                 .map(|it| (it.name.clone(), Mutex::default()))
                 .collect(),
-            is_disposable: config.has_own_lab() || watch.is_local,
-            is_library: config.is_attached()
+            is_disposable: config.nodes.has_own_lab() || watch.is_local,
+            is_library: config.nodes.takes_only_calls
                 && registry::is_adapter(&config.target.adapter)
                 && provision::adapter_file(config).is_ok_and(|it| it.is_library()),
             is_over: AtomicBool::new(false),

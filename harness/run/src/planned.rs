@@ -33,7 +33,7 @@ pub(super) async fn play(
     }
     context.progress.get_or_init(|| plan.progress());
     let mut patience = PATIENCE + watch.cluster.slack() * 4;
-    if !config.cluster.nodes.is_empty() && config.faults.kinds().contains(&Kind::Power) {
+    if config.nodes.hosts > 0 && config.faults.kinds().contains(&Kind::Power) {
         patience += watch.cluster.boots_within();
     }
     let limits = Limits {

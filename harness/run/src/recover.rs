@@ -53,7 +53,7 @@ pub(super) async fn recover(
         injector: Arc::clone(&context.injector),
         settle: context.settle,
         // Servers that other people run may be out of reach for reasons that schism cannot see.
-        blame: !unhealed && !context.config.is_attached(),
+        blame: !unhealed && !context.config.nodes.takes_only_calls,
         stop: stop.clone(),
     };
     let mut recovered = recovering.serves().await;

@@ -27,7 +27,7 @@ pub(super) fn asked(config: &Config) -> Result<Option<Release>, Failure> {
         return Ok(None);
     };
     let release = release?;
-    if release.is_image() && config.cluster.lab.is_none() {
+    if release.is_image() && !config.nodes.is_lab {
         return Err(Failure::usage(
             "an image runs only in a lab: use --lab 3 (as root) in place of hosts",
         ));

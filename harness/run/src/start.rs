@@ -45,8 +45,7 @@ pub(super) fn with_system(
             "run.audit is not possible here: {why}"
         )));
     }
-    let is_lab = ready.config.cluster.lab.is_some() && ready.config.cluster.supervised.is_none();
-    let data = system.data_files().filter(|_| is_lab);
+    let data = system.data_files().filter(|_| ready.config.nodes.is_lab);
     let spec = ready.config.schedule.live().cloned().unwrap_or_default();
     let asked = (&spec, &ready.config.faults);
     let sight = WatchedMoments::find(
@@ -72,7 +71,7 @@ pub(super) fn with_system(
     let mut deployed = None;
     let (name, lease) = (format!("{}-fence", dir.id()), ready.config.cluster.lease.0);
     let deadman = DeadMan::new(cluster.clone(), &name, lease);
-    let fence = Fence::around(&cluster, &*system, deadman).filter(|_| !ready.config.has_own_lab());
+    let fence = Fence::around(&cluster, &*system, deadman).filter(|_| !ready.config.nodes.has_own_lab());
     let concluded = bug_report::caught(|| {
         if let Some(fence) = &fence {
             let opened = UndoLog::open(&ledger).map_err(|e| e.to_string());
@@ -83,7 +82,7 @@ pub(super) fn with_system(
                 ))
             })?;
         }
-        if ready.config.nodes.sets_up_servers && !ready.config.cluster.nodes.is_empty() {
+        if ready.config.nodes.sets_up_servers && ready.config.nodes.hosts > 0 {
             deployed = Some(Deployed::note(&cluster, &*system, &dir)?);
         }
         start(ready, sight, &disks, &environments, ui, test)
@@ -261,7 +260,7 @@ fn start(
     if ready.config.run.synced_start {
         disks.write_back().map_err(Failure::infrastructure)?;
     }
-    if !ready.config.cluster.nodes.is_empty() && ready.config.faults.kinds().contains(&Kind::Power)
+    if ready.config.nodes.hosts > 0 && ready.config.faults.kinds().contains(&Kind::Power)
     {
         // A host must not lose the files that schism has written for the server, such as its configuration.
         let sync = Command::new(["sync"]).root().idempotent().deadline(HEALTHY);

@@ -407,7 +407,7 @@ impl Injector {
     }
 
     /// Does work that has a time limit on a thread of its own. The injector waits for the thread when it is dropped.
-    fn aside(&self, work: impl FnOnce() + Send + 'static) {
+    pub(crate) fn aside(&self, work: impl FnOnce() + Send + 'static) {
         let mut threads = self.traps.threads.lock();
         threads.retain(|thread| !thread.is_finished());
         threads.push(std::thread::spawn(work));

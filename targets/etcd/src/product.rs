@@ -45,7 +45,7 @@ impl kit::Product for Product {
     const TIMERS: Option<kit::Timers> = Some(kit::Timers::settings(
         4,
         &[("heartbeat-interval", "50"), ("election-timeout", "500")],
-    ));
+    ).by_makers(30, &[("heartbeat-interval", "100"), ("election-timeout", "1000")]));
     type Options = Options;
     const NAME: &'static str = "etcd";
     const ABOUT: &'static str =
@@ -84,10 +84,6 @@ impl kit::Product for Product {
     };
 
     const SOFTWARE: Option<&'static Software> = Some(&ETCD);
-    const MAKERS_TIMERS: Option<kit::MakersTimers> = Some(kit::MakersTimers {
-        recovers_within: 30,
-        settings: &[("heartbeat-interval", "100"), ("election-timeout", "1000")],
-    });
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         Self::deployed(options, Release::usual(&ETCD), nodes)

@@ -28,7 +28,10 @@ impl kit::Product for Product {
             ("rs.settings.electionTimeoutMillis", "3000"),
             ("rs.settings.heartbeatIntervalMillis", "500"),
         ],
-    ));
+    ).by_makers(90, &[
+            ("rs.settings.electionTimeoutMillis", "10000"),
+            ("rs.settings.heartbeatIntervalMillis", "2000"),
+        ]));
     type Options = Options;
     const NAME: &'static str = "mongodb";
     const ABOUT: &'static str = "MongoDB from conda-forge, a replica set or shards over SSH; or servers that are already running: --at HOST:PORT";
@@ -83,13 +86,6 @@ impl kit::Product for Product {
     };
 
     const SOFTWARE: Option<&'static Software> = Some(&software::SOFTWARE);
-    const MAKERS_TIMERS: Option<kit::MakersTimers> = Some(kit::MakersTimers {
-        recovers_within: 90,
-        settings: &[
-            ("rs.settings.electionTimeoutMillis", "10000"),
-            ("rs.settings.heartbeatIntervalMillis", "2000"),
-        ],
-    });
     const IMAGE: Option<kit::ImageSettings> = Some(kit::ImageSettings::login(
         "^(?:MONGO_INITDB_ROOT_USERNAME|MONGODB_ROOT_USER)",
         "^(?:MONGO_INITDB|MONGODB)_ROOT_PASSWORD",

@@ -87,14 +87,11 @@ impl kit::Product for Product {
     };
 
     const SOFTWARE: Option<&'static Software> = Some(&software::SOFTWARE);
-    const MAKERS_TIMERS: Option<kit::MakersTimers> = Some(kit::MakersTimers {
-        recovers_within: 90,
-        settings: &[
+    const TIMERS: Option<kit::Timers> = Some(kit::Timers::FIXED.by_makers(90, &[
             ("wal_receiver_timeout", "60s"),
             ("wal_sender_timeout", "60s"),
             ("wal_retrieve_retry_interval", "5s"),
-        ],
-    });
+        ]));
     const IMAGE: Option<kit::ImageSettings> = Some(kit::ImageSettings {
         default_user: Some("postgres"),
         user_variables: &["PGUSER"],

@@ -81,7 +81,17 @@ impl ExternalServers for RunningServers {
     }
 }
 
+/// Returns whether these groups may have the sentinels to which Redis leaves a failover.
+pub(crate) fn may_have_sentinels(layout: &control::Layout) -> bool {
+    let mut others = layout.groups().iter().filter(|it| !it.serves_clients);
+    others.any(|it| it.nodes.len() > 2 || it.role.contains("sentinel"))
+}
+
 impl Primaries for RunningServers {
+    fn fails_over(&self, layout: &control::Layout) -> bool {
+        may_have_sentinels(layout)
+    }
+
     /// Returns the servers that say that they are the primary. One that was replaced says so until a sentinel tells it.
     fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
         let ask = async |node: &Node| {

@@ -375,6 +375,10 @@ impl DataFiles for Redis {
 }
 
 impl Primaries for Redis {
+    fn fails_over(&self, layout: &control::Layout) -> bool {
+        crate::attached::may_have_sentinels(layout)
+    }
+
     /// Returns the servers that at least half of the answering sentinels name as the primary. In a Redis Cluster, returns the
     /// servers that own hash slots according to at least half of the answering servers.
     fn primaries(&self, cluster: &Cluster) -> Result<Vec<Node>, Error> {

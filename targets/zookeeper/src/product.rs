@@ -35,7 +35,7 @@ impl Default for Options {
 
 impl kit::Product for Product {
     const SAFE: &'static str = include_str!("safe.yaml");
-    const TIMERS: Option<kit::Timers> = Some(kit::Timers::settings(8, &[("tickTime", "1000")]));
+    const TIMERS: Option<kit::Timers> = Some(kit::Timers::settings(8, &[("tickTime", "1000")]).by_makers(50, &[("tickTime", "2000"), ("syncLimit", "5")]));
     type Options = Options;
     const NAME: &'static str = "zookeeper";
     const ABOUT: &'static str =
@@ -60,10 +60,6 @@ impl kit::Product for Product {
     };
 
     const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
-    const MAKERS_TIMERS: Option<kit::MakersTimers> = Some(kit::MakersTimers {
-        recovers_within: 50,
-        settings: &[("tickTime", "2000"), ("syncLimit", "5")],
-    });
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         Self::deployed(options, Release::usual(&SOFTWARE), nodes)

@@ -123,7 +123,7 @@ impl<'a> Preparation<'a> {
             terms.args.replication,
         ));
         hunt.covered = Some(ground);
-        hunt.reuses_nodes = swarm.reuses_nodes();
+        hunt.reuses_nodes = swarm.config.nodes.has_own_servers;
         hunt.upgrade_to = swarm.release("upgrade_to").map(str::to_owned);
     }
 

@@ -43,7 +43,7 @@ impl Swarm {
             && self.survey.faults.contains(&Kind::LoseUnsynced);
         is_free
             && !self.runs_commands()
-            && self.config.has_own_lab()
+            && self.config.nodes.has_own_lab()
             && has_disk
             && self.survey.abilities.has_states
     }

@@ -343,7 +343,7 @@ impl Swarm {
     /// Makes the power losses of every third cluster silent.
     fn silence(&self, draft: &mut Draft<'_>, kinds: &[Kind]) -> Result<(), Failure> {
         let notices = draft.promises(Progress::Strands);
-        if !self.config.has_own_lab()
+        if !self.config.nodes.has_own_lab()
             || !self.is_free(SILENT)
             || !kinds
                 .iter()

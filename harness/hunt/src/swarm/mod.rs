@@ -12,7 +12,7 @@ use std::{
     time::Duration,
 };
 
-use config::{Config, LabChoice, Layers, Origin, SWEEP, Schedule};
+use config::{Config, Layers, Origin, SWEEP, Schedule};
 use exit::Failure;
 use generator::Seed;
 use kit::Deployment;
@@ -145,10 +145,7 @@ impl Plan {
             layers,
             seed,
             workloads: config.all_workloads(),
-            nodes: match config.cluster.lab {
-                Some(LabChoice::Nodes(count)) => count.into(),
-                _ => 1,
-            },
+            nodes: config.nodes.own_lab.map_or(1, Into::into),
             setup: String::new(),
             what,
             options: Vec::new(),
@@ -244,19 +241,8 @@ impl Swarm {
 
     /// Returns the size of the largest cluster, if the hunt may choose the size.
     fn most_nodes(&self) -> Option<u8> {
-        match self.config.cluster.lab {
-            Some(LabChoice::Nodes(most))
-                if !self.config.nodes.runs_images && roles::wanted(&self.config).is_empty() =>
-            {
-                Some(most)
-            }
-            _ => None,
-        }
-    }
-
-    /// Returns whether all runs use the same servers, with the data that earlier runs left.
-    pub(super) fn reuses_nodes(&self) -> bool {
-        self.config.nodes.has_own_servers
+        let nodes = &self.config.nodes;
+        (nodes.own_lab).filter(|_| !nodes.runs_images && roles::wanted(&self.config).is_empty())
     }
 
     /// Says what the hunt cannot do in containers.
@@ -286,7 +272,7 @@ impl Swarm {
     /// Returns what all runs of the hunt begin with: the user's settings, and residents if its labs are its own.
     pub(super) fn common(&self) -> Result<Layers, Failure> {
         let mut layers = self.layers.clone();
-        if self.config.has_own_lab() {
+        if self.config.nodes.has_own_lab() {
             self.put(&mut layers, "run.residents", true)?;
         }
         Ok(layers)
@@ -421,7 +407,7 @@ impl Swarm {
             return Err(Failure::usage("these faults need more than one node"));
         }
         let version = self.release("version").or(now.version);
-        let mut kinds = setup.faults(version, self.config.has_own_lab());
+        let mut kinds = setup.faults(version, self.config.nodes.has_own_lab());
         kinds.retain(|kind| self.is_possible(*kind, nodes, &abilities));
         // An adapter may merely not say who leads.
         let fails_over =
@@ -469,10 +455,9 @@ impl Swarm {
         let is_free = self.is_free("schedule")
             && (self.is_free("faults") || is_calm)
             && !self.runs_commands();
-        let has_lab = matches!(self.config.cluster.lab, Some(LabChoice::Nodes(_)));
         if sweep.is_empty()
             || draft.nodes > 1
-            || !has_lab
+            || !self.config.nodes.has_own_lab()
             || !is_free
             || now.strikes_several
             || !now.tour.is_empty()

@@ -14,6 +14,10 @@ pub struct Timers {
     pub variables: &'static [&'static str],
     /// The highest pace that a hunt draws.
     pub fastest: u32,
+    /// The makers' values of the settings that the target shortens even at normal pace. A hunt confirms its bugs with them.
+    pub makers: &'static [(&'static str, &'static str)],
+    /// The seconds that a cluster may take to recover with those.
+    pub recovers_within: u64,
 }
 
 impl Timers {
@@ -23,21 +27,41 @@ impl Timers {
         "the number by which the server's timers for elections are divided",
     );
 
+    /// No timer that a pace divides.
+    pub const FIXED: Self = Self {
+        settings: &[],
+        variables: &[],
+        fastest: 0,
+        makers: &[],
+        recovers_within: 0,
+    };
+
+    /// Adds the makers' values, and the seconds that a cluster may take to recover with them.
+    #[must_use]
+    pub const fn by_makers(self, recovers_within: u64, makers: &'static [(&'static str, &'static str)]) -> Self {
+        Self { makers, recovers_within, ..self }
+    }
+
+    /// Returns whether a pace divides any of them.
+    pub fn have_pace(&self) -> bool {
+        !self.settings.is_empty() || !self.variables.is_empty()
+    }
+
     /// Returns timers that are settings.
     pub const fn settings(fastest: u32, settings: &'static [(&'static str, &'static str)]) -> Self {
         Self {
             settings,
-            variables: &[],
             fastest,
+            ..Self::FIXED
         }
     }
 
     /// Returns timers that are variables. They are changed in a copy of a fetched release.
     pub const fn variables(fastest: u32, variables: &'static [&'static str]) -> Self {
         Self {
-            settings: &[],
             variables,
             fastest,
+            ..Self::FIXED
         }
     }
 }

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use config::{Config, LabChoice};
+use config::{Config};
 use control::{Cluster, Node, Remote, RemoteExt as _, Socket, Sockets, System};
 use exit::Failure;
 use reports::escape::inert;
@@ -20,7 +20,7 @@ const GLANCE: Duration = Duration::from_millis(500);
 
 /// Returns whether schism is to start servers on nodes that exist without the run, and so may have servers already.
 pub fn is_in_question(config: &Config) -> bool {
-    config.nodes.starts_servers && !matches!(config.cluster.lab, Some(LabChoice::Nodes(_)))
+    config.nodes.starts_servers && !config.nodes.has_own_lab()
 }
 
 /// Refuses nodes on which the clients' port is taken. The server of an earlier run does not count, because a start replaces it.

@@ -92,13 +92,8 @@ impl RunningSystem {
         housing: Arc<dyn Runtime>,
         roles: Option<adapter::Contained>,
     ) -> Self {
-        let may_be_sentinels = |it: &control::Group| {
-            !it.serves_clients && (it.nodes.len() > 2 || it.role.contains("sentinel"))
-        };
         Self {
-            // Redis leaves that to its sentinels.
-            fails_over: system.name() != "redis"
-                || cluster.layout().groups().iter().any(may_be_sentinels),
+            fails_over: (system.primaries()).is_some_and(|it| it.fails_over(cluster.layout())),
             system: Arc::clone(system),
             each: Vec::new(),
             members: cluster.members().to_vec(),

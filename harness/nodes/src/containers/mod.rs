@@ -134,7 +134,7 @@ pub fn foresee(config: &Config, usual: u16) -> Result<(), Failure> {
     let files =
         (!cluster.compose.is_empty()).then(|| ComposeFiles::find(&machine, &cluster.compose));
     let files = files.transpose()?;
-    let engine = (config.source == NodeSource::Containers)
+    let engine = (NodeSource::of(config) == NodeSource::Containers)
         .then(|| engine::find(&machine, engine_of(cluster)));
     let Some(Ok(engine)) = engine else {
         return Ok(());

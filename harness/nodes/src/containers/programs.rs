@@ -1,23 +1,7 @@
 //! Tells from the command of a container what it runs, whatever its name, image and port.
 
-/// The programs that serve data, by their usual port.
-const SERVERS: [(u16, &str); 9] = [
-    (2181, "zkServer.sh"),
-    (2379, "etcd"),
-    (3306, "mysqld mariadbd"),
-    (4222, "nats-server"),
-    (5432, "postgres patroni"),
-    (5672, "rabbitmq-server"),
-    (
-        6379,
-        "redis-server valkey-server keydb-server redict-server redis-stack-server dragonfly",
-    ),
-    (9042, "cassandra"),
-    (27017, "mongod mongos"),
-];
-/// The programs that belong to a system but serve no data to its clients, and the flags that turn a server into one.
-const HELPERS: &str = "redis-sentinel valkey-sentinel keydb-sentinel garbd";
-const HELPER_FLAGS: &str = "--sentinel --configsvr --shardsvr";
+use registry::{CONTAINERS, ContainerFacts};
+
 /// The programs that end at once, or only keep a container alive.
 const IDLE: &str = "true echo sleep tail chown chmod mkdir";
 /// The words that may stand before a program.
@@ -38,26 +22,23 @@ impl Runs {
     /// Reads a command, which may have a script for a shell. `usual` is the system's usual client port.
     pub(super) fn of(command: &str, usual: u16) -> Self {
         let is_in = |word: &str, all: &str| all.split(' ').any(|it| it == word);
+        let has = |word: &str, list: fn(&ContainerFacts) -> &Vec<String>| CONTAINERS.iter().flat_map(list).any(|it| it == word);
+        let own = CONTAINERS.iter().find(|it| it.port == usual);
         let one = |statement: &str| {
             let mut words = statement
                 .split_whitespace()
                 .filter(|it| !it.contains('='))
                 .filter_map(|it| it.trim_matches(['"', '\'']).rsplit('/').next());
-            if words.clone().any(|it| is_in(it, HELPER_FLAGS)) {
+            if words.clone().any(|it| has(it, |it| &it.helper_flags)) {
                 return Some(Self::Helper);
             }
             let program = words.find(|it| {
                 !(is_in(it, BEFORE) || it.starts_with('-') || it.contains("entrypoint"))
             })?;
             Some(match program {
-                _ if is_in(program, HELPERS) => Self::Helper,
+                _ if has(program, |it| &it.helpers) => Self::Helper,
                 _ if is_in(program, IDLE) => Self::Nothing,
-                _ if SERVERS
-                    .iter()
-                    .any(|it| it.0 == usual && is_in(program, it.1)) =>
-                {
-                    Self::Server
-                }
+                _ if own.iter().flat_map(|it| &it.servers).any(|it| it == program) => Self::Server,
                 _ => Self::Unknown,
             })
         };

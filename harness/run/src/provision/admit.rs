@@ -17,7 +17,7 @@ pub(crate) fn admit(entry: &RegisteredTarget, config: &Config) -> Result<(), Fai
         plain_addresses(config)?;
     }
     let (at, hosts) = (config.target.at.len(), config.cluster.nodes.len());
-    match (entry.kind, config.source) {
+    match (entry.kind, NodeSource::of(config)) {
         (TargetKind::Embedded, _) => only_here(config, "the embedded store"),
         (TargetKind::Program, _) => only_here(config, "your program"),
         (TargetKind::Adapter, NodeSource::Attached) if at == 0 => no_server(config),

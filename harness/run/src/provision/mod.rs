@@ -175,7 +175,7 @@ fn by_source(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provi
     {
         return supervised(entry, config, described, ui);
     }
-    match (entry.kind, config.source) {
+    match (entry.kind, NodeSource::of(config)) {
         (TargetKind::Embedded, _) => embedded(entry, config),
         (TargetKind::Program, _) => simulated(entry, config),
         (_, NodeSource::Containers) => contained(entry, config, ui),
@@ -207,7 +207,7 @@ pub(super) fn embedded(entry: &RegisteredTarget, config: &Config) -> Result<Prov
 
 /// Refuses a configuration that names a cluster, if the target can run only on this machine.
 pub fn only_here(config: &Config, what: &str) -> Result<(), Failure> {
-    let elsewhere = match config.source {
+    let elsewhere = match NodeSource::of(config) {
         NodeSource::Machines | NodeSource::Supervised => " and does not support --lab or --node",
         NodeSource::Containers | NodeSource::Composed => ", not in containers",
         NodeSource::Unnamed | NodeSource::Attached => return Ok(()),
@@ -330,7 +330,7 @@ fn served(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
 /// Returns the number of servers, if the target or its Compose file sets it. The run reports any error.
 pub fn fixed_size(config: &Config) -> Option<u8> {
     let entry = registry::find(&config.target.adapter).filter(|it| it.needs_cluster())?;
-    match config.source {
+    match NodeSource::of(config) {
         NodeSource::Composed => Some(
             containers::lab::Project::read(config, usual_port(entry, config).ok()?)
                 .ok()?
@@ -483,15 +483,15 @@ fn filled_adapter(config: &Config) -> Result<Arc<AdapterFile>, Failure> {
         return read_adapter(Path::new(&target.adapter));
     };
     let chosen: Deployment = entry.options(&target.options)?;
-    if config.source != NodeSource::Machines && chosen != Deployment::default() {
+    if NodeSource::of(config) != NodeSource::Machines && chosen != Deployment::default() {
         return Err(Failure::usage(format!(
             "target: {}: a release and settings can be chosen only for nodes that schism starts; add --lab 3 or --node HOST",
             entry.name
         )));
     }
     match file? {
-        file if !file.is_library() || config.is_attached() => Ok(Arc::new(file)),
-        file if config.source == NodeSource::Machines && config.cluster.nodes.is_empty() => {
+        file if !file.is_library() || config.nodes.takes_only_calls => Ok(Arc::new(file)),
+        file if NodeSource::of(config) == NodeSource::Machines && config.cluster.nodes.is_empty() => {
             Ok(Arc::new(file.on_nodes()))
         }
         file => Err(Failure::usage(format!(

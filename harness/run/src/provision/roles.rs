@@ -136,7 +136,7 @@ pub(crate) fn names(config: &Config, count: usize) -> Result<Vec<String>, Failur
     match names.len() {
         needed if needed == 0 || needed == count => Ok(names),
         // The other containers of a Compose file have nodes too.
-        _ if config.source == NodeSource::Composed => Ok(names),
+        _ if NodeSource::of(config) == NodeSource::Composed => Ok(names),
         needed => Err(config.mistake(
             "cluster.lab",
             &[],

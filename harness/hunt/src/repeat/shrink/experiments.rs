@@ -1,7 +1,6 @@
 //! Tries weaker faults in the smallest run, and says what is left: the cause.
 
 use cause::{Cause, Met, Need, Sighting, distinct};
-use config::LabChoice;
 use exit::{Exit, Failure};
 use nemesis::{Kind, Line};
 use reports::{FindingEntry, VerdictFile};
@@ -69,7 +68,7 @@ impl Search<'_> {
             let end = |line: &Line| line.on.is_none().then_some(line.at?.0 + line.lasting?.max);
             let (others, is_alone) = (
                 lines.iter().filter_map(end).max(),
-                config.cluster.lab == Some(LabChoice::Nodes(1)),
+                config.nodes.own_lab == Some(1),
             );
             let mut all = lines.iter().enumerate().flat_map(|(at, line)| {
                 weaker::of_line(line, others, is_alone)
@@ -123,8 +122,8 @@ impl Search<'_> {
         if let Some(mut candidate) = self
             .smallest()
             .filter(|it| it.story().is_none() && it.conditions().iter().all(is_local))
-            && matches!(candidate.config()?.cluster.lab, Some(LabChoice::Nodes(2..)))
-            && candidate.config()?.cluster.compose.is_empty()
+            && candidate.config()?.nodes.own_lab > Some(1)
+            && !candidate.config()?.nodes.runs_images
             && run::provision::roles::wanted(&candidate.config()?).is_empty()
         {
             candidate.set("cluster.lab", 1)?;

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use regex::Regex;
+use registry::CONTAINERS;
 
 use super::{Part, Role, Sought, service::Condition};
 use crate::containers::{
@@ -14,9 +15,8 @@ use crate::containers::{
 
 /// Words for a server that belongs to a system, but does not serve its data.
 const HELPERS: &str = "arbiter coordinator controller sentinel witness";
-/// The same, unless the system under test has its port.
-const COORDINATORS: [(u16, &str); 3] =
-    [(2379, "etcd"), (2181, "zookeeper zoo zk"), (8500, "consul")];
+/// The same for Consul, which has no target, unless the system under test has its port.
+const CONSUL: (u16, &str) = (8500, "consul");
 /// Words for a tool that only uses the system.
 const TOOLS: &str = "admin app backup box cli client commander connect console consumer dashboard exporter express insight manager \
     producer redisinsight rest schema ui web";
@@ -58,8 +58,7 @@ impl Part {
         }
         has_word(&self.title(), HELPERS)
             || self.runs(sought.port) == Runs::Helper
-            || COORDINATORS
-                .iter()
+            || CONTAINERS.iter().filter(|it| !it.as_coordinator.is_empty()).map(|it| (it.port, &*it.as_coordinator)).chain([CONSUL])
                 .any(|it| it.0 != sought.port && has_word(&self.service.name, it.1))
     }
 
@@ -320,7 +319,6 @@ fn port(
     suggested: Result<u16, String>,
     usual: u16,
 ) -> Result<u16, String> {
-    const STATED: &str = r"(?mi)(?:--port|^port|^clientPort|^PGPORT|^(?:REDIS|VALKEY|MONGODB|POSTGRESQL|ZOO)_PORT(?:_NUMBER)?|_CLIENT_PORT|listen.client.urls\W+http[^,\s]*)[ =:]+(\d+)";
     if let Some((name, port)) = named.and_then(|it| it.split_once(':')) {
         return port
             .parse()
@@ -328,7 +326,9 @@ fn port(
             .filter(|it| *it > 0)
             .ok_or_else(|| format!("{name}: {port:?} is no port"));
     }
-    let stated = Regex::new(STATED)
+    let settings = CONTAINERS.iter().flat_map(|it| &it.port_settings);
+    let settings = String::from_iter(settings.map(|it| format!("|{it}")));
+    let stated = Regex::new(&format!(r"(?mi)(?:--port|^port|_CLIENT_PORT{settings})[ =:]+(\d+)"))
         .expect("the pattern is valid")
         .captures(&part.settings)
         .and_then(|it| it[1].parse().ok());

@@ -341,6 +341,29 @@ fn clients_log_in_as_the_file_says() {
 }
 
 #[test]
+fn an_option_follows_from_the_file_unless_the_user_has_set_it() {
+    let shop = "environment: { POSTGRES_DB: shop }";
+    // The variable of the system's own client counts before the file.
+    let database = std::env::var_os("PGDATABASE").map_or("shop", |_| "");
+    for (system, service, option, chosen, expected) in [
+        ("postgres", shop, "database", None, database),
+        ("postgres", shop, "database", Some("mine"), "mine"),
+        ("postgres", "environment: { A: b }", "database", None, ""),
+        #[cfg(feature = "all")]
+        ("redis", "command: redis-server --cluster-enabled yes", "topology", None, "cluster"),
+        #[cfg(feature = "all")]
+        ("redis", "command: redis-server --cluster-enabled yes", "topology", Some("redlock"), "redlock"),
+    ] {
+        let mut target = TargetConfig::default();
+        system.clone_into(&mut target.adapter);
+        target.options = registry::find(system).unwrap().default_options();
+        target.options.extend(chosen.map(|it| (option.into(), it.into())));
+        read(&format!("db: {{ image: db, {service} }}")).complete(&mut target);
+        assert_eq!(target.options[option], expected, "{service}");
+    }
+}
+
+#[test]
 fn a_key_is_named_at_any_depth_unless_it_is_carried_over() {
     let project = whole(
         "{ x-own: 1, new: { deep: 1 }, networks: { n: { internal: true, driver: bridge } }, configs: { c: { content: a }, f: { file: /etc/passwd } }, \
