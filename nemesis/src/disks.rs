@@ -2,7 +2,7 @@
 //! read and write errors in these directories. The mounts are made before the system starts, and only if a fault needs them.
 //!
 //! All mounts are removed when the run ends, however it ends. Before anything is mounted, the command that removes a node's mounts
-//! is written to the ledger, which is the run's journal of undo commands. A timer on the node also gets the command, and runs it
+//! is written to the undo log, which is the run's journal of undo commands. A timer on the node also gets the command, and runs it
 //! if schism dies.
 
 use std::{collections::BTreeMap, time::Duration};
@@ -18,7 +18,7 @@ use crate::{
 
 /// Executes the shell script `$3`, but only if a run still has a filesystem mounted on one of the directories `$4`, `$5` and so on.
 /// `$2` is the name of that run. `$1` is the path of schism on the node.
-const LOOKS: &str = r#"
+const IF_OWNED_SCRIPT: &str = r#"
 helper=$1 run=$2 script=$3
 shift 3
 for dir in "$@"; do
@@ -103,12 +103,12 @@ impl Disks {
     /// Mounts the filesystems on every node if a fault of this run needs them, or if the run watches file operations. Call this
     /// before the system starts. The name `run` distinguishes this run's mounts from those of other runs.
     pub fn mount_on(
-        (medium, sight): (&MountOptions, &WatchedMoments),
+        (medium, watched): (&MountOptions, &WatchedMoments),
         faults: &Faults,
         cluster: &Cluster,
         system: &dyn System,
         capabilities: &Capabilities,
-        (run, ledger, deadman): (&str, &UndoLog, &DeadMan),
+        (run, undo_log, deadman): (&str, &UndoLog, &DeadMan),
     ) -> Result<Self, String> {
         let mut disks = Self {
             cluster: cluster.clone(),
@@ -116,7 +116,7 @@ impl Disks {
             options: Vec::new(),
         };
         let has = |kind| faults.0.iter().any(|track| track.fault.kind() == kind);
-        let is_watched = sight.files || has(Kind::Disk);
+        let is_watched = watched.files || has(Kind::Disk);
         if !is_watched && !faults.lose_unsynced_data() {
             return Ok(disks);
         }
@@ -130,7 +130,7 @@ impl Disks {
             let helper = capabilities.helper.get(&node.name);
             let helper = helper.ok_or_else(|| format!("schism has not been uploaded to {node}"))?;
             let release = release(helper, run, node, data, processes)?;
-            deadman.arm_for_run(&node.name, "disks", &release, ledger)?;
+            deadman.arm_for_run(&node.name, "disks", &release, undo_log)?;
             for dir in data.directories(node) {
                 disks.mounts.push([node.name.clone(), helper.clone(), dir]);
             }
@@ -139,7 +139,7 @@ impl Disks {
         match disks.each("mount", &disks.options) {
             Ok(()) => Ok(disks),
             Err(why) => {
-                // If unmounting fails, the ledger still has the command that removes the mounts.
+                // If unmounting fails, the undo log still has the command that removes the mounts.
                 let _ = disks.unmount();
                 Err(why)
             }
@@ -220,7 +220,7 @@ fn release(
     let whole = chain(&steps).map_err(|skip| skip.0)?;
     let script = line(&whole).map_err(|skip| skip.0)?;
     let words = [helper.to_owned(), run.to_owned(), script];
-    let command = Command::script(LOOKS, words.into_iter().chain(directories));
+    let command = Command::script(IF_OWNED_SCRIPT, words.into_iter().chain(directories));
     Ok(Command {
         root: same_login(&steps).map_err(|skip| skip.0)?,
         ..command.idempotent().deadline(whole.deadline)

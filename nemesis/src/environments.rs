@@ -3,7 +3,7 @@
 //! way, or if the user asks for it.
 //!
 //! The files are created before the system starts, and are removed no matter how the run ends. Before each
-//! file is created, the command that removes it is written to the ledger, which is the run's journal of undo commands. A timer
+//! file is created, the command that removes it is written to the undo log, which is the run's journal of undo commands. A timer
 //! on the node also gets the command, and runs it if schism dies.
 
 use control::{Cluster, Command, Node, Processes, RemoteExt, System};
@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// Runs the shell script `$3` if the environment file `$1` exists and belongs to the run `$2`. Otherwise does nothing.
-const LOOKS: &str = r#"
+const IF_OWNED_SCRIPT: &str = r#"
 file=$1 run=$2 script=$3
 grep -qxF "run $run" "$file" 2>/dev/null || exit 0
 exec /bin/sh -c "$script"
@@ -43,7 +43,7 @@ impl Environments {
         cluster: &Cluster,
         system: &dyn System,
         capabilities: &Capabilities,
-        (run, ledger, deadman): (&str, &UndoLog, &DeadMan),
+        (run, undo_log, deadman): (&str, &UndoLog, &DeadMan),
     ) -> Result<Self, String> {
         let mut environments = Self {
             cluster: cluster.clone(),
@@ -71,11 +71,11 @@ impl Environments {
                 pid_file,
             };
             let release = laid.release(run, node, processes)?;
-            deadman.arm_for_run(&node.name, "environment", &release, ledger)?;
+            deadman.arm_for_run(&node.name, "environment", &release, undo_log)?;
             let lay = laid.command(["lay", &laid.file, run]);
             environments.laid.push(laid);
             if let Err(why) = environments.run(&node.name, &lay) {
-                // If the removal fails, the ledger still has the undo command.
+                // If the removal fails, the undo log still has the undo command.
                 let _ = environments.remove();
                 return Err(why);
             }
@@ -133,7 +133,7 @@ impl NodeEnvironment {
         let steps = [&kill, &self.command(["remove", &self.file]), &start];
         let whole = chain(&steps).map_err(|skip| skip.0)?;
         let script = line(&whole).map_err(|skip| skip.0)?;
-        let command = Command::script(LOOKS, [self.file.clone(), run.to_owned(), script]);
+        let command = Command::script(IF_OWNED_SCRIPT, [self.file.clone(), run.to_owned(), script]);
         Ok(Command {
             root: same_login(&steps).map_err(|skip| skip.0)?,
             ..command.idempotent().deadline(whole.deadline)

@@ -3,13 +3,13 @@
 //!
 //! The user requests faults (module `spec`), and the fault schedule decides when each starts and ends (`schedule`). The
 //! scheduler that drives the clients also drives the fault schedule. The fault schedule gives orders to inject and heal the faults
-//! (`order`). Each order to inject a fault becomes a [`Plan`] (`plan`, `faults`).
+//! (`op`). Each order to inject a fault becomes a [`Plan`] (`plan`, `faults`).
 //!
-//! Only `inject` changes nodes. It first writes the undo commands of the fault to a journal on disk (`ledger`). It also gives
+//! Only `inject` changes nodes. It first writes the undo commands of the fault to a journal on disk (`undo_log`). It also gives
 //! these commands to a timer on the node, and the timer runs them if schism dies (`deadman`). Then `inject` applies the fault
 //! and probes its effect. Later it heals the fault and probes again.
 //!
-//! A fault can wait for something that a node does (`moment`, `sight`). `search` discovers such moments, and strikes at each.
+//! A fault can wait for something that a node does (`moment`, `watched_moments`). `search` discovers such moments, and strikes at each.
 //!
 //! `preflight` refuses impossible faults before anything is deployed. `recorded` turns the faults of a run into a script for
 //! the next run.

@@ -60,7 +60,7 @@ pub enum NemesisOp {
         /// The effects of the other faults that were in force in the earlier run.
         among: Conditions,
     },
-    /// Inject a fault whose moment has come. The ledger records such a fault in this form, so that a later run can wait for the
+    /// Inject a fault whose moment has come. The undo log records such a fault in this form, so that a later run can wait for the
     /// same moment.
     At {
         /// The number of the fault, unique in this run.
@@ -70,7 +70,8 @@ pub enum NemesisOp {
         /// The seed for all choices that `spec` leaves open.
         seed: u64,
         /// The wait for the moment.
-        ambush: Box<TriggeredFault>,
+        #[serde(rename = "ambush")]
+        triggered: Box<TriggeredFault>,
         /// The time at which the wait began.
         armed: Nanos,
     },

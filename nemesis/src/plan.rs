@@ -1,5 +1,5 @@
 //! A plan describes the actions of a fault as data, so it can be shown before it is carried out, and replayed from a file. Each plan
-//! is written to the ledger (a journal on disk), together with everything that is needed to undo the fault. Planning runs no
+//! is written to the undo log (a journal on disk), together with everything that is needed to undo the fault. Planning runs no
 //! commands: only the module `inject` does.
 
 use std::{
@@ -52,7 +52,7 @@ pub struct Plan {
 pub const CLIENTS: &str = "clients";
 
 /// The exit status with which a probe says that the fault will not take effect, so that more probing is in vain.
-pub(crate) const IN_VAIN: i32 = 87;
+pub(crate) const NO_EFFECT: i32 = 87;
 
 /// The commands for one node: apply and undo.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

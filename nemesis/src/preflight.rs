@@ -226,7 +226,7 @@ impl Case<'_> {
         let pair = cluster
             .nodes()
             .iter()
-            .find_map(|it| Some((hosts::elder(cluster, it)?, it)));
+            .find_map(|it| Some((hosts::first_on_host(cluster, it)?, it)));
         let pair = pair.filter(|_| self.system.net().is_none());
         if let Some((one, other)) = pair {
             self.refuse(
@@ -252,7 +252,7 @@ impl Case<'_> {
         lacking.retain(|node| !self.capabilities.helper.contains_key(&node.name));
         let (program, uploads) = (Program::at(self.exe), &self.capabilities.uploads);
         // The later nodes of a host find the program in its cache.
-        let is_first = |node: &Node| hosts::elder(self.cluster, node).is_none();
+        let is_first = |node: &Node| hosts::first_on_host(self.cluster, node).is_none();
         lacking.sort_by_key(|it| !is_first(it));
         let (first, later) = lacking.split_at(lacking.partition_point(is_first));
         let place = |nodes: &[Node]| {

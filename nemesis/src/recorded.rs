@@ -24,9 +24,9 @@ use crate::{
 /// How much longer a repeated fault waits for its moment than it did in the old run.
 const LONGER: Duration = Duration::from_secs(6);
 
-/// Returns the script that repeats the faults in this ledger (a run's journal of faults). `steps` are the fault events of the
+/// Returns the script that repeats the faults in this undo log (a run's journal of faults). `steps` are the fault events of the
 /// same run. A fault that was never healed lasts until the end of the run.
-pub fn script(ledger: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, UndoLogError> {
+pub fn script(undo_log: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, UndoLogError> {
     // Round up to whole milliseconds, the smallest unit in a script.
     let when = |fault: FaultId, step: FaultStep| {
         let events = steps.iter().filter(|e| e.fault == fault && e.step == step);
@@ -34,17 +34,17 @@ pub fn script(ledger: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, UndoLogE
         Some(Nanos(first.0.next_multiple_of(1_000_000)))
     };
     let mut lines: Vec<Line> = Vec::new();
-    for (order, plan) in planned_in(ledger)? {
+    for (order, plan) in planned_in(undo_log)? {
         let mut waited = None;
         let (fault, mut spec, seed, among) = match order {
             NemesisOp::At {
                 fault,
                 spec,
                 seed,
-                ambush,
+                triggered,
                 armed,
             } => {
-                waited = Some((ambush, Nanos(armed.0 - armed.0 % 1_000_000)));
+                waited = Some((triggered, Nanos(armed.0 - armed.0 % 1_000_000)));
                 (fault, spec, seed, Conditions::default())
             }
             NemesisOp::Repeat {
@@ -58,7 +58,7 @@ pub fn script(ledger: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, UndoLogE
             }
             NemesisOp::Watch { .. } | NemesisOp::Heal { .. } => continue,
         };
-        // The fault is in the ledger but has no steps: schism died before the fault began.
+        // The fault is in the undo log but has no steps: schism died before the fault began.
         let Some(at) = when(fault, FaultStep::Plan) else {
             continue;
         };
@@ -79,14 +79,14 @@ pub fn script(ledger: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, UndoLogE
             )),
             after: waited
                 .as_ref()
-                .map(|(ambush, _)| Time(ambush.after))
+                .map(|(triggered, _)| Time(triggered.after))
                 .filter(|after| !after.0.is_zero()),
-            on: waited.map(|(ambush, armed)| {
+            on: waited.map(|(triggered, armed)| {
                 let within = Some(Time(at.since(armed) + LONGER));
                 Trigger::Moment(
                     Cue {
                         within,
-                        ..ambush.cue
+                        ..triggered.cue
                     }
                     .kept(),
                 )

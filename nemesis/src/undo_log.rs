@@ -1,8 +1,8 @@
-//! The ledger is a journal of undos, which are the commands that heal faults. The file is in the run directory, on the machine where
-//! schism runs. An undo is written to the ledger, and synced to disk, before its fault is applied. After the undo has run, the
-//! ledger records that too. If schism dies, `schism heal` needs only this file to heal all faults.
+//! The undo log is a journal of undos, which are the commands that heal faults. The file is in the run directory, on the machine where
+//! schism runs. An undo is written to the undo log, and synced to disk, before its fault is applied. After the undo has run, the
+//! undo log records that too. If schism dies, `schism heal` needs only this file to heal all faults.
 //!
-//! The format is JSON Lines. Lines are only appended, and each is synced as soon as it is written. For each fault, the ledger
+//! The format is JSON Lines. Lines are only appended, and each is synced as soon as it is written. For each fault, the undo log
 //! also stores the [`NemesisOp`] that told the nemesis to inject the fault, and the whole plan for the injection. So the faults of a
 //! run can be repeated from this file. Secrets are replaced in it: see [`private`].
 
@@ -30,7 +30,7 @@ use crate::{Kind, NemesisOp, Plan, plan::Action};
 pub struct UndoLog {
     path: PathBuf,
     file: Mutex<File>,
-    account: Mutex<Account>,
+    account: Mutex<UndoState>,
     /// Whether the entries go to the file, and not only to the account.
     pub(crate) is_kept: bool,
 }
@@ -48,13 +48,13 @@ pub struct PendingUndo {
     pub action: Action,
 }
 
-/// An error in reading or writing the ledger.
+/// An error in reading or writing the undo log.
 #[derive(Debug, thiserror::Error)]
 pub enum UndoLogError {
     /// The operating system reported an error.
     #[error("{path}: {reason}")]
     Io {
-        /// The path of the ledger.
+        /// The path of the undo log.
         path: PathBuf,
         /// The error of the operating system.
         reason: io::Error,
@@ -62,7 +62,7 @@ pub enum UndoLogError {
     /// A complete line is invalid. An incomplete last line (one without a newline) is ignored, and does not cause this error.
     #[error("{path}, line {line}: not a ledger entry: {reason}")]
     Malformed {
-        /// The path of the ledger.
+        /// The path of the undo log.
         path: PathBuf,
         /// The number of the line, from one.
         line: usize,
@@ -93,7 +93,7 @@ enum Entry {
 
 /// The current state, which results from applying all entries.
 #[derive(Debug, Default)]
-struct Account {
+struct UndoState {
     plans: BTreeMap<FaultId, (Kind, String)>,
     owed: BTreeMap<(FaultId, String), Action>,
     timers: Vec<(String, Command)>,
@@ -102,8 +102,8 @@ struct Account {
     private: BTreeMap<FaultId, PathBuf>,
 }
 
-impl Account {
-    fn book(&mut self, entry: Entry) {
+impl UndoState {
+    fn apply_entry(&mut self, entry: Entry) {
         match entry {
             Entry::Planned {
                 fault,
@@ -137,12 +137,12 @@ impl Account {
 
     /// Puts the secrets back into the pending undos. If they are gone, the undo only says so, because it must not start a server
     /// with a wrong password.
-    fn restore_secrets(&mut self, ledger: &Path) {
+    fn restore_secrets(&mut self, undo_log: &Path) {
         for ((fault, node), action) in &mut self.owed {
             let Some(file) = self.private.get(fault) else {
                 continue;
             };
-            let whole = private::read(file, ledger).into_iter();
+            let whole = private::read(file, undo_log).into_iter();
             let mut whole = whole.flat_map(|plan| plan.actions);
             match whole.find(|whole| whole.node == *node) {
                 Some(whole) => *action = whole,
@@ -176,7 +176,7 @@ impl Account {
 }
 
 impl UndoLog {
-    /// Opens the ledger at this path, or creates it. Drops the last line if a crash has cut it off. This is safe, because a
+    /// Opens the undo log at this path, or creates it. Drops the last line if a crash has cut it off. This is safe, because a
     /// fault is not applied until its whole line is on disk.
     pub fn open(path: &Path) -> Result<Self, UndoLogError> {
         let io = |reason| UndoLogError::Io {
@@ -212,7 +212,7 @@ impl UndoLog {
         })
     }
 
-    /// Returns the path of the ledger.
+    /// Returns the path of the undo log.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -285,7 +285,7 @@ impl UndoLog {
 
     fn write(&self, entry: Entry) -> Result<(), UndoLogError> {
         if !self.is_kept {
-            self.account().book(entry);
+            self.account().apply_entry(entry);
             return Ok(());
         }
         let mut line = serde_json::to_vec(&entry).expect("entries are plain data");
@@ -298,16 +298,16 @@ impl UndoLog {
                 path: self.path.clone(),
                 reason,
             })?;
-        self.account().book(entry);
+        self.account().apply_entry(entry);
         Ok(())
     }
 
-    fn account(&self) -> parking_lot::MutexGuard<'_, Account> {
+    fn account(&self) -> parking_lot::MutexGuard<'_, UndoState> {
         self.account.lock()
     }
 }
 
-/// Returns the plans in a ledger, from the first to the last, each with the [`NemesisOp`] that led to it.
+/// Returns the plans in an undo log, from the first to the last, each with the [`NemesisOp`] that led to it.
 pub(crate) fn planned_in(path: &Path) -> Result<Vec<(NemesisOp, Plan)>, UndoLogError> {
     let text = std::fs::read(path).map_err(|reason| UndoLogError::Io {
         path: path.to_owned(),
@@ -323,9 +323,9 @@ pub(crate) fn planned_in(path: &Path) -> Result<Vec<(NemesisOp, Plan)>, UndoLogE
 }
 
 /// Applies all complete lines. Returns the resulting state, and the length of these lines in bytes.
-fn replay(path: &Path, text: &[u8]) -> Result<(Account, usize), UndoLogError> {
-    let mut account = Account::default();
-    let whole = read(path, text, |entry| account.book(entry))?;
+fn replay(path: &Path, text: &[u8]) -> Result<(UndoState, usize), UndoLogError> {
+    let mut account = UndoState::default();
+    let whole = read(path, text, |entry| account.apply_entry(entry))?;
     Ok((account, whole))
 }
 

@@ -10,7 +10,7 @@
 //! The copy is removed when the run ends, for whatever reason. If schism dies, a *timer* on the node removes the copy. A timer
 //! is a dead man's switch that runs cleanup commands. At first the copy has a separate timer, which is armed before the copy is made.
 //! Later, the run's own timer on the node takes over. That timer removes the copy only after it has undone all faults, because
-//! the undo commands (*undos*) may need the copy. The command that removes the copy is also recorded in the ledger (the run's
+//! the undo commands (*undos*) may need the copy. The command that removes the copy is also recorded in the undo log (the run's
 //! journal of undos), so that `schism heal` can run it.
 
 use std::{
@@ -34,14 +34,14 @@ use crate::{DeadMan, UndoLog, UndoLogError, inject::at_once, unfit::Unfit};
 /// The path of this program on the nodes of a lab. `harness/lab/src/root.rs` must use the same value.
 const LAB: &str = "/usr/lib/schism/schism";
 /// The time limit for a command that runs, checks or removes the copy. The upload itself has a separate limit.
-const PATIENCE: Duration = Duration::from_secs(10);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout of a copy's separate timer: how long the node keeps the copy if schism dies before the run's own timer takes over.
 const LEASE: Duration = Duration::from_secs(30);
 /// The folder in which a node keeps the program between runs.
 const CACHE: &str = "/var/cache/schism";
 /// Makes room for the file `$1`: removes other versions, and parts whose upload has died. Exits with 0 if the file is there with
 /// the size `$2`, and with 1 if it can be sent.
-const ROOM: &str = r#"
+const CHECK_SPACE_SCRIPT: &str = r#"
 mkdir -p -m 755 "${1%/*}" && [ -w "${1%/*}" ] || exit 2
 for old in "${1%/*}"/helper-*; do
     case $old in "$1") ;; *.schism-*) [ -d "/proc/${old##*-}" ] || rm -f "$old" ;; *) rm -f "$old" ;; esac
@@ -95,7 +95,7 @@ impl<'a> Program<'a> {
             .as_ref()
             .map_err(String::clone)?;
         let said = |error: control::Error| error.to_string();
-        let room = Command::script(ROOM, [cached.clone(), parcel.contents().len().to_string()]);
+        let room = Command::script(CHECK_SPACE_SCRIPT, [cached.clone(), parcel.contents().len().to_string()]);
         match remote.exec(&room.root().idempotent()).map_err(said)?.status {
             0 => {}
             1 => remote.deliver(parcel, cached, 0o755).map_err(said)?,
@@ -134,15 +134,15 @@ impl Uploads {
         each.into_iter().collect()
     }
 
-    /// Records the removals in the ledger, for `heal`. Call this after recording all other entries that last for the whole run,
+    /// Records the removals in the undo log, for `heal`. Call this after recording all other entries that last for the whole run,
     /// because `heal` follows the order of these entries and must remove the copies last.
-    pub(crate) fn note(&self, ledger: &UndoLog, deadman: &DeadMan) -> Result<(), UndoLogError> {
+    pub(crate) fn note(&self, undo_log: &UndoLog, deadman: &DeadMan) -> Result<(), UndoLogError> {
         let files = self.files.lock();
         files.iter().try_for_each(|copy| {
-            ledger.program(&copy.node, &copy.path)?;
+            undo_log.program(&copy.node, &copy.path)?;
             let remove = remove(&copy.path);
             let stop = deadman.stop_command(&copy.node, &remove);
-            (stop.iter().chain([&remove])).try_for_each(|it| ledger.timer(&copy.node, it))
+            (stop.iter().chain([&remove])).try_for_each(|it| undo_log.timer(&copy.node, it))
         })
     }
 
@@ -158,7 +158,7 @@ impl Drop for Uploads {
     fn drop(&mut self) {
         let files = self.files.get_mut();
         at_once(files, |copy| {
-            // If this fails, only a file in /var/tmp remains, and the ledger has its path.
+            // If this fails, only a file in /var/tmp remains, and the undo log has its path.
             let _ = copy.cluster.remote(&copy.node).exec(&remove(&copy.path));
             copy.timer.stop(&BTreeSet::new());
         });
@@ -219,7 +219,7 @@ fn find_or_copy(
 fn same_architecture(remote: &dyn Remote) -> Result<(), Unfit> {
     let ask = Command::new(["uname", "-m"])
         .idempotent()
-        .deadline(PATIENCE);
+        .deadline(COMMAND_TIMEOUT);
     let name = |remote: &dyn Remote| remote.run(&ask).ok().map(|said| said.text());
     match (name(&Local::new(remote.node().clone())), name(remote)) {
         (Some(ours), Some(theirs)) if ours != theirs && !theirs.is_empty() => {
@@ -230,7 +230,7 @@ fn same_architecture(remote: &dyn Remote) -> Result<(), Unfit> {
 }
 
 /// Copies this program to the path that the undos expect. Only `schism heal` needs this function. The node's own timer may
-/// already have run the undos and removed the copy. `schism heal` still runs the ledger's undos, so it must put the copy back.
+/// already have run the undos and removed the copy. `schism heal` still runs the undo log's undos, so it must put the copy back.
 pub(crate) fn restore(remote: &dyn Remote, path: &str) -> Result<(), String> {
     if runs(remote, path).is_ok() {
         return Ok(());
@@ -274,14 +274,14 @@ fn is(remote: &dyn Remote, path: &str, identity: &str) -> bool {
         r#"cat "$2" && stat -L -c '%d %i %s %.9Y %.9Z' "$1""#,
         [path, BOOT_ID],
     );
-    let said = remote.exec(&look.idempotent().deadline(PATIENCE));
+    let said = remote.exec(&look.idempotent().deadline(COMMAND_TIMEOUT));
     said.is_ok_and(|output| output.success() && output.text() == identity)
 }
 
 fn runs(remote: &dyn Remote, path: &str) -> Result<(), Unfit> {
     let ping = Command::new([path, "node", "ping"])
         .idempotent()
-        .deadline(PATIENCE);
+        .deadline(COMMAND_TIMEOUT);
     let output = remote
         .exec(&ping)
         .map_err(|e| Unfit::Other(e.to_string()))?;
@@ -299,5 +299,5 @@ fn remove(path: &str) -> Command {
     Command::new(["rm", "-f", path])
         .root()
         .idempotent()
-        .deadline(PATIENCE)
+        .deadline(COMMAND_TIMEOUT)
 }

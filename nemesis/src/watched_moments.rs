@@ -42,7 +42,7 @@ impl WatchedMoments {
             }
             _ => false,
         };
-        let mut sight = Self {
+        let mut watched = Self {
             names: faults.0.iter().any(|track| forgets(&track.fault)),
             ..Self::default()
         };
@@ -91,14 +91,14 @@ impl WatchedMoments {
                 Ok(false)
             }
         };
-        sight.files = possible(
+        watched.files = possible(
             "file operations",
             cues.iter().any(|cue| cue.file.is_some()),
             &files,
         )?;
-        sight.logs = possible("log lines", cues.iter().any(|cue| cue.log.is_some()), &logs)?;
-        sight.lacks = (!lacks.is_empty()).then(|| lacks.join("; "));
-        Ok(sight)
+        watched.logs = possible("log lines", cues.iter().any(|cue| cue.log.is_some()), &logs)?;
+        watched.lacks = (!lacks.is_empty()).then(|| lacks.join("; "));
+        Ok(watched)
     }
 
     /// Returns which moments a search has to do without, and why.

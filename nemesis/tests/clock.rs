@@ -470,10 +470,10 @@ fn libfaketime_setup_records_its_cleanup_first_and_is_refused_with_power_faults(
     let cluster = Cluster::new(nodes(2).into_iter().map(machine).collect(), Vec::new());
     let capabilities = prepared("clock:", &STRUCK, false, true).unwrap();
     let dir = tempfile::tempdir().unwrap();
-    let ledger = UndoLog::open(&dir.path().join("ledger.jsonl")).unwrap();
+    let undo_log = UndoLog::open(&dir.path().join("ledger.jsonl")).unwrap();
     let lay = |faults: &str| {
         let faults: Faults = serde_yaml::from_str(faults).unwrap();
-        let to = ("run-7", &ledger, &DeadMan::none());
+        let to = ("run-7", &undo_log, &DeadMan::none());
         Environments::lay(&faults, &cluster, &STRUCK, &capabilities, to)
     };
     let refused = lay("[clock, power]").err().unwrap();
@@ -481,10 +481,10 @@ fn libfaketime_setup_records_its_cleanup_first_and_is_refused_with_power_faults(
         refused.contains("leave `power` or `clock` out"),
         "{refused}"
     );
-    assert_eq!(ledger.timers(), []);
+    assert_eq!(undo_log.timers(), []);
 
     let laid = lay("clock:").unwrap();
-    let owed = ledger.timers();
+    let owed = undo_log.timers();
     assert_eq!(owed.len(), 2);
     for (_, release) in &owed {
         let said = words(release);

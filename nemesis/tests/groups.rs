@@ -24,12 +24,12 @@ fn struck(specs: &[&str], seed: u64) -> Vec<FaultEvent> {
         group("shard", "shard1", "n2 n3 n4"),
         group("shard", "shard2", "n5 n6 n7"),
     ]);
-    let ledger = UndoLog::open(&dir.path().join("ledger.jsonl")).unwrap();
+    let undo_log = UndoLog::open(&dir.path().join("ledger.jsonl")).unwrap();
     let injector = Injector::new(
         cluster(7).with_layout(&layout),
         toy,
         Capabilities::default(),
-        ledger,
+        undo_log,
         DeadMan::none(),
         steps.clock(),
         steps.keep(),

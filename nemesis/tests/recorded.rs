@@ -36,7 +36,7 @@ fn step(fault: u32, step: FaultStep, millis: u64) -> FaultEvent {
 fn a_script_repeats_recorded_faults_with_their_times_and_descriptions() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("ledger.jsonl");
-    let ledger = UndoLog::open(&path).unwrap();
+    let undo_log = UndoLog::open(&path).unwrap();
     let busy = Conditions {
         busy: [("n2".to_owned(), FaultId(0))].into(),
         ..Conditions::default()
@@ -55,7 +55,7 @@ fn a_script_repeats_recorded_faults_with_their_times_and_descriptions() {
     ];
     for (fault, spec, kind, what, among) in planned {
         let plan = Plan::new(kind, what.to_owned());
-        ledger
+        undo_log
             .planned(FaultId(fault), &order(fault, spec, among), &plan)
             .unwrap();
     }

@@ -41,8 +41,8 @@ fn order(fault: u32) -> NemesisOp {
     }
 }
 
-fn owed(ledger: &UndoLog) -> Vec<(u32, String)> {
-    ledger
+fn owed(undo_log: &UndoLog) -> Vec<(u32, String)> {
+    undo_log
         .outstanding()
         .into_iter()
         .map(|o| (o.fault.0, o.action.node))
@@ -53,22 +53,22 @@ fn owed(ledger: &UndoLog) -> Vec<(u32, String)> {
 fn outstanding_undos_survive_a_restart_newest_first() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("ledger.jsonl");
-    let ledger = UndoLog::open(&path).unwrap();
-    ledger
+    let undo_log = UndoLog::open(&path).unwrap();
+    undo_log
         .planned(FaultId(0), &order(0), &plan(&["n1", "n2"]))
         .unwrap();
-    ledger
+    undo_log
         .planned(FaultId(1), &order(1), &plan(&["n3"]))
         .unwrap();
-    ledger.undone(FaultId(0), "n1").unwrap();
-    drop(ledger);
-    let ledger = UndoLog::open(&path).unwrap();
-    assert_eq!(owed(&ledger), [(1, "n3".to_owned()), (0, "n2".to_owned())]);
-    let first = &ledger.outstanding()[0];
+    undo_log.undone(FaultId(0), "n1").unwrap();
+    drop(undo_log);
+    let undo_log = UndoLog::open(&path).unwrap();
+    assert_eq!(owed(&undo_log), [(1, "n3".to_owned()), (0, "n2".to_owned())]);
+    let first = &undo_log.outstanding()[0];
     assert_eq!(first.what, "kill -9 n3");
     assert_eq!(first.action.undo, Command::new(["mend", "n3"]).root());
-    ledger.undone(FaultId(1), "n3").unwrap();
-    ledger.undone(FaultId(0), "n2").unwrap();
+    undo_log.undone(FaultId(1), "n3").unwrap();
+    undo_log.undone(FaultId(0), "n2").unwrap();
     assert!(owed(&UndoLog::open(&path).unwrap()).is_empty());
 }
 
@@ -76,20 +76,20 @@ fn outstanding_undos_survive_a_restart_newest_first() {
 fn a_torn_end_is_tolerated_and_written_over() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("ledger.jsonl");
-    let ledger = UndoLog::open(&path).unwrap();
-    ledger
+    let undo_log = UndoLog::open(&path).unwrap();
+    undo_log
         .planned(FaultId(0), &order(0), &plan(&["n1"]))
         .unwrap();
     let whole = fs::read(&path).unwrap();
-    ledger
+    undo_log
         .planned(FaultId(1), &order(1), &plan(&["n2"]))
         .unwrap();
     let both = fs::read(&path).unwrap();
     for cut in (whole.len()..both.len()).step_by(37) {
         fs::write(&path, &both[..cut]).unwrap();
-        let ledger = UndoLog::open(&path).unwrap();
-        assert_eq!(owed(&ledger), [(0, "n1".to_owned())], "torn at byte {cut}");
-        ledger
+        let undo_log = UndoLog::open(&path).unwrap();
+        assert_eq!(owed(&undo_log), [(0, "n1".to_owned())], "torn at byte {cut}");
+        undo_log
             .planned(FaultId(2), &order(2), &plan(&["n3"]))
             .unwrap();
         let again = UndoLog::open(&path).unwrap();
@@ -101,8 +101,8 @@ fn a_torn_end_is_tolerated_and_written_over() {
 fn a_foreign_line_is_refused_with_its_number() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("ledger.jsonl");
-    let ledger = UndoLog::open(&path).unwrap();
-    ledger
+    let undo_log = UndoLog::open(&path).unwrap();
+    undo_log
         .planned(FaultId(0), &order(0), &plan(&["n1"]))
         .unwrap();
     let mut file = fs::OpenOptions::new().append(true).open(&path).unwrap();
@@ -121,8 +121,8 @@ fn the_secret_of_an_undo_is_kept_apart_and_the_undo_fails_without_it() {
     let path = dir.path().join("ledger.jsonl");
     let mut secret = plan(&["n1"]);
     secret.actions[0].undo = Command::new(["mend", "pl4nted-undo"]);
-    let ledger = UndoLog::open(&path).unwrap();
-    ledger.planned(FaultId(0), &order(0), &secret).unwrap();
+    let undo_log = UndoLog::open(&path).unwrap();
+    undo_log.planned(FaultId(0), &order(0), &secret).unwrap();
     let text = fs::read_to_string(&path).unwrap();
     assert!(!text.contains("pl4nted"), "{text}");
     let private = text.split("\"private\":\"").nth(1).unwrap();
@@ -141,6 +141,6 @@ fn the_secret_of_an_undo_is_kept_apart_and_the_undo_fails_without_it() {
     fs::remove_file(private).unwrap();
     assert_eq!(undo().argv[0], "/bin/sh");
     fs::write(private, kept).unwrap();
-    ledger.undone(FaultId(0), "n1").unwrap();
+    undo_log.undone(FaultId(0), "n1").unwrap();
     assert!(!fs::exists(private).unwrap());
 }

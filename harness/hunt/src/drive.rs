@@ -44,7 +44,7 @@ use crate::repeat::{launch, outcome::Outcome, replay::Replay, shrink::discard};
 /// The name of the folder in which the runs of hunts are, in place of the names of their faults.
 const FOLDER: &str = "hunt";
 /// The number of broken runs in a row that ends a hunt.
-const PATIENCE: usize = 6;
+const MOST_BROKEN_RUNS: usize = 6;
 /// The shortest workload for which a cluster is started.
 const SHORTEST: Duration = Duration::from_secs(3);
 /// The least and the most time that a run may take beyond the budget. In between, it is a tenth of the budget. After half of it, the run is
@@ -53,9 +53,9 @@ const GRACE: (Duration, Duration) = (Duration::from_secs(30), Duration::from_sec
 /// The time in which such a run removes its nodes, if no healing keeps it.
 const LEAVING: Duration = Duration::from_secs(3);
 /// The number of clusters that are chosen for the evidence of a pass, if a quarter of the budget has brought none.
-const URGED: u32 = 3;
+const MOST_EVIDENCE_CLUSTERS: u32 = 3;
 /// The time over which idle processors are counted.
-const LOOK: Duration = Duration::from_secs(1);
+const IDLE_WINDOW: Duration = Duration::from_secs(1);
 /// How often the live line is drawn.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -96,7 +96,7 @@ struct State {
     doing: Vec<String>,
     room: MachineLoad,
     /// The number of clusters that were chosen for the evidence of a pass.
-    urged: u32,
+    evidence_clusters: u32,
     /// The time that was spent on confirming bugs, or is set aside for it.
     examining: Duration,
     /// The bugs that are shrunk when the search has ended.
@@ -138,7 +138,7 @@ impl Hunter<'_> {
             let count = self.state().doing.len();
             let (jobs, mut idle) = (Vec::from_iter((0..count).map(work)), Idle::now());
             while !jobs.iter().all(|job| job.is_finished()) {
-                if let Some(idle) = idle.over(LOOK) {
+                if let Some(idle) = idle.over(IDLE_WINDOW) {
                     let room = &mut self.state().room;
                     room.look(self.began.elapsed(), idle, Idle::waiting());
                     room.memory = room.memory.map(|it| it.0).zip(headroom::left());
@@ -270,11 +270,11 @@ impl Hunter<'_> {
             return Ok(None);
         }
         let State {
-            tally, room, urged, ..
+            tally, room, evidence_clusters, ..
         } = &mut *state;
         let (elapsed, budget) = (self.began.elapsed(), self.terms.budget);
-        let is_urgent = tally.lacks_ordeal() && elapsed >= budget / 4 && *urged < URGED;
-        *urged += u32::from(is_urgent);
+        let is_urgent = tally.lacks_required_faults() && elapsed >= budget / 4 && *evidence_clusters < MOST_EVIDENCE_CLUSTERS;
+        *evidence_clusters += u32::from(is_urgent);
         let strikes_several = is_urgent || self.terms.args.replication;
         let for_states = match self.swarm.only_crashes() {
             true => Some(budget / 2),
@@ -443,9 +443,9 @@ impl Hunter<'_> {
             }));
         }
         let broken = hunt.clusters.iter().rev();
-        if broken.take_while(|it| it.verdict == Ending::Error).count() >= PATIENCE {
+        if broken.take_while(|it| it.verdict == Ending::Error).count() >= MOST_BROKEN_RUNS {
             let message = format!(
-                "{PATIENCE} runs in a row broke; the last one: {}",
+                "{MOST_BROKEN_RUNS} runs in a row broke; the last one: {}",
                 outcome.why
             );
             return Err(match outcome.exit == Exit::Usage.code() {

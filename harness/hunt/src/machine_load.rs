@@ -8,9 +8,9 @@ pub(super) const JOBS: u32 = 3;
 /// The largest number of nodes for each processor, unless one cluster has more. A cluster that starts looks idle for a while.
 const NODES: u32 = 9;
 /// The number of threads for each processor that wait on a machine which is overloaded.
-const CROWD: f64 = 8.0;
+const OVERLOAD_THREADS: f64 = 8.0;
 /// The time after an overload for which the jobs stay fewer than they were then.
-const RESPITE: Duration = Duration::from_secs(10);
+const COOLDOWN: Duration = Duration::from_secs(10);
 /// The share of a processor that must be idle for a further cluster.
 const IDLE: f64 = 0.5;
 /// The time in which a new cluster of up to three nodes shows what it needs. Each further node adds as much.
@@ -44,8 +44,8 @@ impl MachineLoad {
     /// Takes note of the idle processors and the waiting threads.
     pub(super) fn look(&mut self, now: Duration, idle: f64, waiting: f64) {
         (self.idle, self.waiting) = (idle, (3.0 * self.waiting + waiting) / 4.0);
-        self.overload.take_if(|it| now > it.0 + RESPITE);
-        if self.waiting > CROWD * f64::from(self.processors) && self.jobs > 1 {
+        self.overload.take_if(|it| now > it.0 + COOLDOWN);
+        if self.waiting > OVERLOAD_THREADS * f64::from(self.processors) && self.jobs > 1 {
             self.overload = Some((
                 now,
                 self.overload.map_or(self.jobs, |it| it.1.min(self.jobs)),

@@ -27,7 +27,7 @@ use super::{
     record::{Record, path_of},
     sampler::Sampler,
     share::CrashTimeShare,
-    swarm::{Known, Plan},
+    swarm::{KnownSymptoms, Plan},
     tour::Tour,
 };
 use crate::repeat::outcome::Outcome;
@@ -112,7 +112,7 @@ impl Tally {
     }
 
     /// Returns whether no cluster has withstood yet what a pass needs.
-    pub(super) fn lacks_ordeal(&self) -> bool {
+    pub(super) fn lacks_required_faults(&self) -> bool {
         let covered = self.record.hunt.covered.as_ref();
         covered
             .and_then(|it| it.evidence)
@@ -120,7 +120,7 @@ impl Tally {
     }
 
     /// Returns the symptoms that may be of a known bug, and so must not end a cluster.
-    pub(super) fn known(&self) -> Known {
+    pub(super) fn known(&self) -> KnownSymptoms {
         let bugs = &self.record.hunt.bugs;
         let repeated = bugs.iter().filter(|bug| bug.seen > 1 || bug.hits > 0);
         let causes = repeated.filter_map(|bug| self.record.causes.get(&bug.id));
@@ -128,7 +128,7 @@ impl Tally {
             .filter(|it| it.needs.len() <= NEEDS)
             .flat_map(|it| &it.needs);
         let chores = needs.clone().filter(|it| it.fault == Kind::Maintenance);
-        Known {
+        KnownSymptoms {
             is_any: self.accepts_any(),
             crashes: bugs.iter().any(|bug| bug.code == CRASHED),
             workloads: self.violated.clone(),

@@ -17,7 +17,7 @@ const TRIES: u32 = 3;
 #[derive(Default)]
 pub(super) struct Tour {
     is_running: bool,
-    setbacks: u32,
+    failed_tries: u32,
     /// The number of clusters that have begun with each kind of fault.
     offered: BTreeMap<Kind, u32>,
 }
@@ -25,7 +25,7 @@ pub(super) struct Tour {
 impl Tour {
     /// Returns whether the tour has episodes left, and is not given up.
     pub(super) fn is_open(&self, covered: &Covered) -> bool {
-        covered.tour.iter().any(|it| !it.is_empty()) && self.setbacks < TRIES
+        covered.tour.iter().any(|it| !it.is_empty()) && self.failed_tries < TRIES
     }
 
     /// Returns the episodes of the tour that the next cluster should begin with.
@@ -62,8 +62,8 @@ impl Tour {
         let is_judged = outcome.verdict.has_verdict();
         match outcome.moments.tour.clone().filter(|_| is_judged) {
             Some(left) if covered.tour.as_ref() != Some(&left) => covered.tour = Some(left),
-            _ => self.setbacks += u32::from(!outcome.is_interrupted()),
+            _ => self.failed_tries += u32::from(!outcome.is_interrupted()),
         }
-        covered.tour_given_up = self.setbacks >= TRIES;
+        covered.tour_given_up = self.failed_tries >= TRIES;
     }
 }

@@ -22,7 +22,7 @@ use runner::store::RunDir;
 use super::context::RunContext;
 
 /// The number of attempts amid other faults after which chance no longer explains that none took effect.
-const CROWDED: usize = 3;
+const CROWDED_ATTEMPTS: usize = 3;
 
 /// Returns the account of a configuration, with its workload, steps and faults.
 pub fn asked(config: &Config, layers: &Layers) -> Account {
@@ -115,13 +115,13 @@ pub(super) fn close(context: &RunContext, mut account: Account) -> Result<(), Fa
             .map_or((State::Done, last.words()), |why| (State::Missed, why));
         account.report(Sort::Check, Audit::NAME, state, why);
     }
-    let happened = Happened {
+    let happened = NemesisRecord {
         faults: &faults,
         attempts: context.injector.attempts(),
         step: &|at| context.progress.get()?.get(at),
     };
     happened.close(&context.config, &mut account);
-    if let Some(why) = context.mishap.get() {
+    if let Some(why) = context.injection_error.get() {
         account.goal("the rest of the faults", false, why);
     }
     write(dir, &account)
@@ -192,13 +192,13 @@ fn of_chore(name: &str) -> String {
 }
 
 /// What the nemesis has done.
-struct Happened<'a> {
+struct NemesisRecord<'a> {
     faults: &'a [FaultSpan],
     attempts: BTreeMap<FaultId, Attempt>,
     step: &'a dyn Fn(usize) -> Option<Taken>,
 }
 
-impl Happened<'_> {
+impl NemesisRecord<'_> {
     fn close(&self, config: &Config, account: &mut Account) {
         if let Some(steps) = steps(config) {
             let arrangement = config.schedule.live().map(|it| &it.arrangement);
@@ -234,9 +234,9 @@ impl Happened<'_> {
             .faults
             .iter()
             .filter(|it| taken.faults.contains(&it.id));
-        let (hit, vain): (Vec<_>, Vec<_>) = own.partition(|it| it.took_effect());
-        let vain = vain.first().filter(|_| hit.is_empty() || !repeats);
-        match (taken.missed.or(vain.map(|it| why_vain(it))), taken.spared) {
+        let (hit, ineffective): (Vec<_>, Vec<_>) = own.partition(|it| it.took_effect());
+        let ineffective = ineffective.first().filter(|_| hit.is_empty() || !repeats);
+        match (taken.missed.or(ineffective.map(|it| why_no_effect(it))), taken.spared) {
             (Some(why), _) => (State::Missed, why),
             (None, Some(why)) => (State::Untried, why),
             _ if taken.faults.is_empty() => (State::Done, "taken".to_owned()),
@@ -276,21 +276,21 @@ impl Happened<'_> {
         is_own: impl Fn(&FaultSpan) -> bool,
     ) -> (State, String) {
         let own = self.faults.iter().filter(|it| is_own(it));
-        let (hit, mut vain): (Vec<_>, Vec<_>) = own.partition(|it| it.took_effect());
+        let (hit, mut ineffective): (Vec<_>, Vec<_>) = own.partition(|it| it.took_effect());
         if !hit.is_empty() {
             return (State::Done, verified(&hit));
         }
-        vain.retain(|it| !it.was_not_reached() && !self.attempt(it).was_cut_short);
+        ineffective.retain(|it| !it.was_not_reached() && !self.attempt(it).was_cut_short);
         // The links of an episode are no faults of the injector, and are hardly ever whole.
         let is_alone = |it: &&&FaultSpan| !self.attempt(it).was_crowded && !schedule.has_episodes();
         match (
-            vain.iter().find(is_alone).or(vain.get(CROWDED - 1)),
-            vain.first(),
+            ineffective.iter().find(is_alone).or(ineffective.get(CROWDED_ATTEMPTS - 1)),
+            ineffective.first(),
         ) {
-            (Some(it), _) => (State::Missed, why_vain(it)),
+            (Some(it), _) => (State::Missed, why_no_effect(it)),
             (None, Some(it)) => (
                 State::Untried,
-                format!("amid other faults, {}", why_vain(it)),
+                format!("amid other faults, {}", why_no_effect(it)),
             ),
             (None, None) => (State::Untried, "not drawn in this time".to_owned()),
         }
@@ -306,7 +306,7 @@ fn verified(faults: &[&FaultSpan]) -> String {
 }
 
 /// Says why a fault did not take effect.
-fn why_vain(fault: &FaultSpan) -> String {
+fn why_no_effect(fault: &FaultSpan) -> String {
     let error = fault.errors.first().and_then(|it| it.lines().next());
     let error = reports::escape::inert(error.unwrap_or("no probe looked"), 300);
     match (fault.injected, fault.skipped) {

@@ -33,7 +33,7 @@ use super::{
 const FIRST_FAULT: FaultId = FaultId(1_000_000);
 
 /// The longest time that the nodes get to meet at one position after a step. A node that stays behind is judged at the end of the run.
-const MEETING: Duration = Duration::from_secs(5);
+const CONVERGENCE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns why there can be no audit on these nodes, if that is so.
 pub(super) fn obstacle(config: &Config, cluster: &Cluster, system: &dyn System) -> Option<String> {
@@ -106,7 +106,7 @@ pub(super) async fn last(
     let mut auditor = Auditor::new(context, by, clients);
     std::mem::swap(&mut auditor.recovered, recovered);
     let steps = async {
-        hindrance.map_or(Ok(()), |why| Err(Halt::because(why)))?;
+        hindrance.map_or(Ok(()), |why| Err(EarlyEnd::because(why)))?;
         auditor.may_begin().await?;
         auditor.run().await
     };
@@ -133,18 +133,18 @@ fn successor(context: &RunContext) -> Result<Injector, Failure> {
 }
 
 /// Why an audit ends early.
-enum Halt {
+enum EarlyEnd {
     Because(String),
     Broken(Failure),
 }
 
-impl Halt {
+impl EarlyEnd {
     fn because(why: impl Into<String>) -> Self {
         Self::Because(why.into())
     }
 }
 
-impl<E: Into<Failure>> From<E> for Halt {
+impl<E: Into<Failure>> From<E> for EarlyEnd {
     fn from(error: E) -> Self {
         Self::Broken(error.into())
     }
@@ -172,17 +172,17 @@ impl<'a> Auditor<'a> {
         }
     }
 
-    async fn may_begin(&mut self) -> Result<(), Halt> {
+    async fn may_begin(&mut self) -> Result<(), EarlyEnd> {
         let config = self.context.config.clone();
         let look = move |by: &Recovering| obstacle(&config, &by.watch.cluster, &*by.watch.system);
         match self.by.aside(look).await {
-            Some(why) => Err(Halt::Because(why)),
+            Some(why) => Err(EarlyEnd::Because(why)),
             None if self.by.injector.outstanding().is_empty() => self.goes_on(),
-            None => Err(Halt::because("a fault was in force")),
+            None => Err(EarlyEnd::because("a fault was in force")),
         }
     }
 
-    async fn run(&mut self) -> Result<(), Halt> {
+    async fn run(&mut self) -> Result<(), EarlyEnd> {
         // The restart would cure what is wrong only in memory.
         self.compare().await?;
         self.reads().await?;
@@ -190,7 +190,7 @@ impl<'a> Auditor<'a> {
         let killed = self.strike(all).await?;
         self.audit.restarted = killed.is_ok();
         self.serves().await?;
-        killed.map_err(|why| Halt::because(format!("the restart failed: {why}")))?;
+        killed.map_err(|why| EarlyEnd::because(format!("the restart failed: {why}")))?;
         // A write might cover a difference, or a loss.
         self.compare().await?;
         self.reads().await?;
@@ -199,7 +199,7 @@ impl<'a> Auditor<'a> {
     }
 
     /// Lets each node lead its group.
-    async fn take_turns(&mut self) -> Result<(), Halt> {
+    async fn take_turns(&mut self) -> Result<(), EarlyEnd> {
         let watch = &self.context.watch;
         let (cluster, system) = (&watch.cluster, &watch.system);
         let names = Vec::from_iter(cluster.nodes().iter().map(|it| it.name.clone()));
@@ -238,7 +238,7 @@ impl<'a> Auditor<'a> {
     }
 
     /// Gives a node its turn, unless it has had one.
-    async fn lead(&mut self, node: &str) -> Result<(), Halt> {
+    async fn lead(&mut self, node: &str) -> Result<(), EarlyEnd> {
         self.note_leaders().await;
         if self.audit.led.contains(node) {
             return Ok(());
@@ -276,7 +276,7 @@ impl<'a> Auditor<'a> {
     }
 
     /// Injects a fault and heals it. The inner error says why it was not seen to take effect.
-    async fn strike(&mut self, spec: FaultSpec) -> Result<Result<(), String>, Halt> {
+    async fn strike(&mut self, spec: FaultSpec) -> Result<Result<(), String>, EarlyEnd> {
         self.goes_on()?;
         let earlier = Record::read(self.context.watch.dir.path())?.faults;
         let next = earlier.iter().map(|it| FaultId(it.id.0 + 1));
@@ -292,7 +292,7 @@ impl<'a> Auditor<'a> {
         let carry_out = move |by: &Recovering| orders.map(|it| by.injector.carry_out(&it));
         match self.by.aside(carry_out).await {
             [_, Outcome::Fail(why) | Outcome::Info(why)] => {
-                Err(Halt::because(format!("its fault was not undone: {why}")))
+                Err(EarlyEnd::because(format!("its fault was not undone: {why}")))
             }
             [Outcome::Fail(why) | Outcome::Info(why), _] => Ok(Err(why.to_string())),
             [
@@ -304,7 +304,7 @@ impl<'a> Auditor<'a> {
     }
 
     /// Ends the audit unless the cluster is well.
-    fn goes_on(&self) -> Result<(), Halt> {
+    fn goes_on(&self) -> Result<(), EarlyEnd> {
         let recovered = &self.recovered;
         let why = match () {
             () if self.by.stop.is_stopped() => "the run was stopped",
@@ -314,27 +314,27 @@ impl<'a> Auditor<'a> {
             }
             () => return Ok(()),
         };
-        Err(Halt::because(why))
+        Err(EarlyEnd::because(why))
     }
 
-    async fn serves(&mut self) -> Result<(), Halt> {
+    async fn serves(&mut self) -> Result<(), EarlyEnd> {
         self.by.serves_again(&mut self.recovered).await;
         self.goes_on()
     }
 
-    async fn writes(&mut self) -> Result<(), Halt> {
+    async fn writes(&mut self) -> Result<(), EarlyEnd> {
         let now = self.by.watch.clock.now();
         self.by
             .takes_writes(self.clients, now, &mut self.recovered)
             .await?;
         self.goes_on()?;
         match self.clients.wrote().is_some_and(|wrote| wrote < now) {
-            true => Err(Halt::because("no write succeeded")),
+            true => Err(EarlyEnd::because("no write succeeded")),
             false => Ok(()),
         }
     }
 
-    async fn reads(&mut self) -> Result<(), Halt> {
+    async fn reads(&mut self) -> Result<(), EarlyEnd> {
         if config::can_be_read(self.context.config.workload.0) {
             let all = Vec::from_iter(0..self.by.watch.cluster.members().len());
             self.clients
@@ -345,18 +345,18 @@ impl<'a> Auditor<'a> {
     }
 
     /// Compares the nodes' data and catalogues. Before the restart, a node that lags must catch up by itself.
-    async fn compare(&mut self) -> Result<(), Halt> {
+    async fn compare(&mut self) -> Result<(), EarlyEnd> {
         let is_first = !self.audit.restarted;
         let data = move |by: &Recovering| match is_first {
             true => by.watch.digests(by.settle, true, &by.stop),
-            false => by.watch.digests(MEETING.min(by.settle), false, &by.stop),
+            false => by.watch.digests(CONVERGENCE_TIMEOUT.min(by.settle), false, &by.stop),
         };
         let data = self.by.aside(data).await;
         let nodes = self.agreeing("data", data)?;
         self.audit.data.extend(nodes);
         let lists = |by: &Recovering| {
             by.watch
-                .catalogues((MEETING.min(by.settle), by.settle), &by.stop)
+                .catalogues((CONVERGENCE_TIMEOUT.min(by.settle), by.settle), &by.stop)
         };
         let lists = self.by.aside(lists).await;
         let nodes = self.agreeing("catalogues", lists)?;
@@ -365,17 +365,17 @@ impl<'a> Auditor<'a> {
     }
 
     /// Records an answer in which nodes differ. Otherwise, returns the nodes that it shows to agree after the restart.
-    fn agreeing(&mut self, what: &str, answer: Option<Digests>) -> Result<Vec<String>, Halt> {
+    fn agreeing(&mut self, what: &str, answer: Option<Digests>) -> Result<Vec<String>, EarlyEnd> {
         self.goes_on()?;
         let Some(answer) = answer else {
             return Ok(Vec::new());
         };
         if let Some(of) = health::differing(&answer.digests).first() {
             self.by.watch.record(&Entry::Digests(answer));
-            return Err(Halt::because(format!("the nodes differed in {of}")));
+            return Err(EarlyEnd::because(format!("the nodes differed in {of}")));
         }
         if let Some(node) = answer.stuck.first() {
-            return Err(Halt::because(format!("{node} stayed behind")));
+            return Err(EarlyEnd::because(format!("{node} stayed behind")));
         }
         let missed = answer
             .error
@@ -388,13 +388,13 @@ impl<'a> Auditor<'a> {
     }
 
     /// Records and tells what was done.
-    fn close(self, ended: Result<(), Halt>) -> Result<Audit, Failure> {
+    fn close(self, ended: Result<(), EarlyEnd>) -> Result<Audit, Failure> {
         let (watch, mut audit) = (&self.context.watch, self.audit);
         (audit.until, audit.ended_well) = (watch.clock.now(), ended.is_ok());
         let (why, failure) = match ended {
             Ok(()) => (None, self.recovered.failure),
-            Err(Halt::Because(why)) => (Some(why), self.recovered.failure),
-            Err(Halt::Broken(failure)) => (Some(failure.message.clone()), Some(failure)),
+            Err(EarlyEnd::Because(why)) => (Some(why), self.recovered.failure),
+            Err(EarlyEnd::Broken(failure)) => (Some(failure.message.clone()), Some(failure)),
         };
         audit
             .missed

@@ -1,4 +1,4 @@
-//! What all schedules with a live cluster share: its clients, the injector of faults, the watch on its nodes, and the reasons to end early.
+//! What all schedules with a live cluster share: its clients, the injector of faults, the monitor of its nodes, and the reasons to end early.
 
 use std::{
     sync::{Arc, OnceLock, atomic::{AtomicBool, Ordering}},
@@ -58,7 +58,7 @@ pub(super) struct RunContext {
     /// the start, or if the schedule has broken a node.
     pub(super) enough: StopToken,
     /// Why the faults stopped before their time, although the clients went on.
-    pub(super) mishap: OnceLock<String>,
+    pub(super) injection_error: OnceLock<String>,
     /// What has become of the written steps. The schedule sets it.
     pub(super) progress: OnceLock<Progress>,
     service: Service,
@@ -76,7 +76,7 @@ impl RunContext {
     /// Creates the injector and the clients, those of the first workload and those of the others. Heals what earlier runs have left.
     pub(super) async fn open(
         ready: PreparedRun,
-        sight: WatchedMoments,
+        watched: WatchedMoments,
         clock: RunClock,
         ui: &Arc<Ui>,
         stop: StopToken,
@@ -158,7 +158,7 @@ impl RunContext {
         );
         let ui = Arc::clone(ui);
         let injector = blocking(move || {
-            let injector = injector.seeing(sight, logs::is_log)?;
+            let injector = injector.seeing(watched, logs::is_log)?;
             injector.note_uploads().map_err(unrecorded)?;
             injector.learn_connections();
             for (node, fault) in injector.clear_leftovers()? {
@@ -171,7 +171,7 @@ impl RunContext {
         let context = Self {
             seed: ready.seed.derive("faults").0,
             injector: injector.await?,
-            mishap: OnceLock::new(),
+            injection_error: OnceLock::new(),
             progress: OnceLock::new(),
             config,
             watch,
@@ -277,7 +277,7 @@ impl RunContext {
             Ok(Ok(())) => {}
             Ok(Err(e)) => {
                 _ = self
-                    .mishap
+                    .injection_error
                     .set(format!("fault injection stopped early: {e}"))
             }
             Err(panic) => return worked.and(Err(bug_report::failure(&*panic.into_panic()))),
@@ -324,7 +324,7 @@ pub(super) fn limits(config: &Config, service: &Service) -> Limits {
     }
 }
 
-/// Begins to watch the nodes, and records the terms on which they are judged.
+/// Begins to monitor the nodes, and records the terms on which they are judged.
 pub(super) fn watch(
     config: &Config,
     service: &Service,
@@ -347,7 +347,7 @@ pub(super) fn watch(
         marks: Arc::default(),
         deaths: Arc::new(Deaths::new(cluster, clock.now())),
         is_local: config.nodes.is_local,
-        patience: recovery_wait::times(settle, is_recovery_assumed),
+        recovery_factor: recovery_wait::times(settle, is_recovery_assumed),
         dates_lines: Arc::new((has_words && !config.nodes.takes_only_calls).into()),
     };
     watch.record(&Entry::Terms(Terms {
@@ -389,25 +389,25 @@ fn injector(
     sides: Sides,
     are_many: bool,
 ) -> Result<Injector, Failure> {
-    let ledger = UndoLog::open(&watch.dir.path().join(LEDGER)).map_err(unrecorded)?;
-    let (counters, clock, told) = (counters.clone(), watch.clock, watch.clone());
+    let undo_log = UndoLog::open(&watch.dir.path().join(LEDGER)).map_err(unrecorded)?;
+    let (counters, clock, observer) = (counters.clone(), watch.clock, watch.clone());
     let calls = move || {
         let outcomes = counters.snapshot().outcomes;
         (outcomes.total(), outcomes.ok)
     };
     let on_step = move |event: &FaultEvent| {
-        if let Err(e) = told.dir.append_json(FAULTS, event) {
-            told.ui.warn(&output::unwritten::note(e));
+        if let Err(e) = observer.dir.append_json(FAULTS, event) {
+            observer.ui.warn(&output::unwritten::note(e));
         }
-        told.ui.fault(event, are_many);
+        observer.ui.fault(event, are_many);
         sides.tell(event);
-        told.follow(event);
+        observer.follow(event);
     };
     let injector = Injector::new(
         watch.cluster.clone(),
         Arc::clone(&watch.system),
         capabilities,
-        ledger,
+        undo_log,
         deadman,
         Arc::new(move || clock.now()),
         Arc::new(on_step),

@@ -30,7 +30,7 @@ const HEAD_START: Duration = Duration::from_millis(250);
 
 /// What is known about the processes of all nodes.
 pub(super) struct Deaths {
-    nodes: BTreeMap<String, Mutex<Known>>,
+    nodes: BTreeMap<String, Mutex<DeathRecord>>,
     /// What is stopped at the first crash.
     pub(super) fail_fast: OnceLock<StopToken>,
     /// Whether any was recorded.
@@ -38,7 +38,7 @@ pub(super) struct Deaths {
 }
 
 #[derive(Default)]
-struct Known {
+struct DeathRecord {
     reader: Reader,
     /// Whether the node has turned out to have no record of the kernel.
     is_blind: bool,
@@ -57,9 +57,9 @@ impl Deaths {
         let known = |node: &Node| {
             (
                 node.name.clone(),
-                Mutex::new(Known {
+                Mutex::new(DeathRecord {
                     looked,
-                    ..Known::default()
+                    ..DeathRecord::default()
                 }),
             )
         };
@@ -87,7 +87,7 @@ fn pid_file(system: &dyn System, node: &Node) -> Option<String> {
 }
 
 impl NodeMonitor {
-    fn known(&self, node: &Node) -> parking_lot::MutexGuard<'_, Known> {
+    fn known(&self, node: &Node) -> parking_lot::MutexGuard<'_, DeathRecord> {
         self.deaths.nodes[&node.name].lock()
     }
 
@@ -167,7 +167,7 @@ impl NodeMonitor {
         }
     }
 
-    fn count_library(&self, node: &Node, known: &mut Known) {
+    fn count_library(&self, node: &Node, known: &mut DeathRecord) {
         let (folder, asked) = (self.dir.path().join(COMPLAINTS), self.clock.now());
         let read =
             |path| String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned();

@@ -82,12 +82,12 @@ pub fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>, Failu
                 ));
             }
             let others = (wanted.len() + 1..=lab::MAX_NODES.into()).map(|n: usize| format!("n{n}"));
-            let housing = project.on(&called(wanted.into_iter().chain(others)))?;
-            housed(
+            let runtime = project.on(&called(wanted.into_iter().chain(others)))?;
+            in_runtime(
                 config,
-                housing.cluster(),
+                runtime.cluster(),
                 service,
-                Arc::new(housing),
+                Arc::new(runtime),
                 &mut lines,
             )?
         }
@@ -104,7 +104,7 @@ pub fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>, Failu
                 clients(entry, config, cluster.members())?,
                 containers::stand_in(cluster.nodes()),
             );
-            housed(config, cluster, service, engine, &mut lines)?
+            in_runtime(config, cluster, service, engine, &mut lines)?
         }
         (NodeSource::Unnamed, _) => return Err(admit::no_nodes(config)),
         (NodeSource::Machines, lab) => {
@@ -148,17 +148,17 @@ pub fn foresee(config: &Config, has_workload: bool) -> Result<Vec<String>, Failu
 }
 
 /// Returns containers with their roles, and the service on them.
-fn housed(
+fn in_runtime(
     config: &Config,
     cluster: Cluster,
     service: Service,
-    housing: Arc<dyn Runtime>,
+    runtime: Arc<dyn Runtime>,
     lines: &mut Vec<String>,
 ) -> Result<(Cluster, Service), Failure> {
     let (cluster, roles) = roles::in_containers(cluster, config, &|_, _| Some(nowhere()))?;
     lines.extend(roles::unused(roles.as_ref()));
-    let housed = RunningSystem::new(service.system(), &cluster, housing, roles);
-    Ok((cluster, service.on(Arc::new(housed))))
+    let in_runtime = RunningSystem::new(service.system(), &cluster, runtime, roles);
+    Ok((cluster, service.on(Arc::new(in_runtime))))
 }
 
 /// Returns port 0 of this machine, at which nothing can listen.

@@ -37,7 +37,7 @@ const HANG: (Duration, Duration) = (Duration::from_millis(500), Duration::from_m
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// The shortest and the longest time after which a call that is not answered gets a successor.
-const AGAIN: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(300));
+const RETRY_PAUSE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(300));
 
 /// Leads the packets between the nodes through a switch during `work`, if they are those of the run's own lab.
 pub(super) fn with_switch(
@@ -91,14 +91,14 @@ pub(super) struct StoryRun<'a> {
     /// Whether a step since the last `look` has done more than to call and to wait.
     has_changed: bool,
     /// Whether the next `look` also asks the nodes that are cut off.
-    must_glance: bool,
+    must_read_cut_off: bool,
     /// What the last writes of a quiet story have shown.
     heard: RefCell<StepResults>,
     last_cut: Option<Instant>,
 }
 
 /// What keeps nodes from agreeing.
-enum Lack {
+enum Obstacle {
     Write,
     /// This node answers no read.
     Read(usize),
@@ -115,9 +115,9 @@ impl<'a> StepCalls<'a> for StoryRun<'a> {
         &mut self.interpreter
     }
 
-    fn call(&mut self, told: &mut StepRecord, nodes: &[usize]) -> bool {
+    fn call(&mut self, step_record: &mut StepRecord, nodes: &[usize]) -> bool {
         let (verb, settle, time) = (
-            &told.step.verb,
+            &step_record.step.verb,
             self.context.settle,
             self.interpreter.failover(),
         );
@@ -128,16 +128,16 @@ impl<'a> StepCalls<'a> for StoryRun<'a> {
         match verb {
             Verb::Look | Verb::Read => {}
             Verb::Calls(_) | Verb::Write | Verb::Try | Verb::Measure | Verb::Wait(_) => {
-                self.must_glance = true
+                self.must_read_cut_off = true
             }
             _ => {
                 self.has_changed = true;
-                self.must_glance |= verb.kind() == Some(Kind::Partition);
+                self.must_read_cut_off |= verb.kind() == Some(Kind::Partition);
             }
         }
         // Only a step that names its nodes calls those that are absent.
         let present = self.interpreter.present();
-        let nodes = match is_quiet && told.step.node.is_none() && !nodes.is_empty() {
+        let nodes = match is_quiet && step_record.step.node.is_none() && !nodes.is_empty() {
             true => &present[..],
             false => nodes,
         };
@@ -145,19 +145,19 @@ impl<'a> StepCalls<'a> for StoryRun<'a> {
             Verb::Look => return self.look(),
             Verb::Audit => return self.audit(),
             Verb::Calls(count) if is_quiet => {
-                told.calls = self
-                    .wish(StepRequest::Calls(count), &self.callable(nodes), settle)
+                step_record.calls = self
+                    .request(StepRequest::Calls(count), &self.callable(nodes), settle)
                     .writes;
-                if count > 0 && told.calls.is_empty() {
+                if count > 0 && step_record.calls.is_empty() {
                     self.interpreter.progress().miss("no call was made");
-                } else if told.calls.len() < count as usize {
-                    let why = format!("it ended after {} calls", told.calls.len());
+                } else if step_record.calls.len() < count as usize {
+                    let why = format!("it ended after {} calls", step_record.calls.len());
                     self.interpreter.progress().spare(why);
                 }
             }
             Verb::Write if is_quiet => {
-                let goes_on = self.demand(told.at, &self.interpreter.connected(nodes), false);
-                told.calls.extend(self.heard.take().writes.pop());
+                let goes_on = self.demand(step_record.at, &self.interpreter.connected(nodes), false);
+                step_record.calls.extend(self.heard.take().writes.pop());
                 return goes_on;
             }
             _ if nodes.is_empty() => {}
@@ -167,7 +167,7 @@ impl<'a> StepCalls<'a> for StoryRun<'a> {
                 self.read(
                     nodes,
                     if is_due {
-                        self.patience()
+                        self.timeout()
                     } else {
                         DEGRADED_WAIT
                     },
@@ -192,7 +192,7 @@ impl<'a> StepCalls<'a> for StoryRun<'a> {
             Verb::Measure => self.measure(nodes),
             Verb::Write | Verb::Agree => {
                 return self.demand(
-                    told.at,
+                    step_record.at,
                     &self.interpreter.connected(nodes),
                     *verb == Verb::Agree,
                 );
@@ -222,7 +222,7 @@ impl<'a> StoryRun<'a> {
             must_send: story.steps().is_some() && !context.config.run.optional_steps,
             is_patient: !matches!(story, Story::Drawn(walk) if !walk.majority),
             has_changed: false,
-            must_glance: false,
+            must_read_cut_off: false,
             heard: RefCell::default(),
             last_cut: None,
         }
@@ -242,16 +242,16 @@ impl<'a> StoryRun<'a> {
 
     /// Times the failover to these nodes.
     fn measure(&mut self, nodes: &[usize]) {
-        let (began, hope) = (Instant::now(), self.interpreter.hope(self.context.settle));
+        let (began, failover_timeout) = (Instant::now(), self.interpreter.failover_timeout(self.context.settle));
         // A router may take many times as long to find a new leader as its group to elect one.
         let is_routed = self.callable(nodes).iter().all(|at| !nodes.contains(at));
         let elected = (self
             .last_cut
             .filter(|_| is_routed && self.interpreter.links().is_some()))
-        .filter(|_| self.interpreter.time_of_failover(nodes, began, hope) >= AT_ONCE)
+        .filter(|_| self.interpreter.time_of_failover(nodes, began, failover_timeout) >= AT_ONCE)
         .map(|cut| cut.elapsed());
         let taken = self.fails_over(nodes).then(|| {
-            elected.unwrap_or_else(|| self.interpreter.time_of_failover(nodes, began, hope))
+            elected.unwrap_or_else(|| self.interpreter.time_of_failover(nodes, began, failover_timeout))
         });
         if taken.is_none() {
             self.interpreter.progress().miss("no write succeeded");
@@ -316,7 +316,7 @@ impl<'a> StoryRun<'a> {
                 .iter()
                 .for_each(|node| self.client_control().send(*node, CallRequest::Write))
         };
-        self.insist(HANG.1, ask, || {
+        self.retry_until(HANG.1, ask, || {
             others
                 .iter()
                 .all(|node| self.client_control().replies(*node).refused > 0)
@@ -330,7 +330,7 @@ impl<'a> StoryRun<'a> {
         let revive = || context.injector.revive_all(&|| context.enough.is_stopped());
         match self.lack(&all, true, DEGRADED_WAIT) {
             None => return true,
-            Some(Lack::Equality) => return false,
+            Some(Obstacle::Equality) => return false,
             Some(_) if revive().is_none() => return false,
             Some(_) => {}
         }
@@ -353,12 +353,12 @@ impl<'a> StoryRun<'a> {
     }
 
     /// Makes the calls of a quiet step, and waits for them.
-    fn wish(&self, wish: StepRequest, nodes: &[usize], within: Duration) -> StepResults {
+    fn request(&self, request: StepRequest, nodes: &[usize], within: Duration) -> StepResults {
         let nodes = nodes.to_vec();
         let heard = self.clients.alone(move |context, clients| {
             Box::pin(async move {
                 Ok(clients
-                    .step(&context.enough, (wish, &nodes), within)
+                    .step(&context.enough, (request, &nodes), within)
                     .await?)
             })
         });
@@ -368,7 +368,7 @@ impl<'a> StoryRun<'a> {
     /// Reads on these nodes until each has answered, or the time is up.
     fn read(&self, nodes: &[usize], within: Duration) {
         match self.interpreter.is_quiet() {
-            true => _ = self.wish(StepRequest::Reads, &self.callable(nodes), within),
+            true => _ = self.request(StepRequest::Reads, &self.callable(nodes), within),
             false if self.all_read => _ = self.unread(nodes, within),
             false => _ = self.unread(nodes, self.interpreter.failover() / 4),
         }
@@ -381,7 +381,7 @@ impl<'a> StoryRun<'a> {
     }
 
     /// Returns the time that the nodes which are present get to answer.
-    fn patience(&self) -> Duration {
+    fn timeout(&self) -> Duration {
         let is_promised = self.is_patient && self.interpreter.troubled().is_empty();
         match self.is_whole() || is_promised {
             true => self.context.settle,
@@ -394,10 +394,10 @@ impl<'a> StoryRun<'a> {
         let (context, has_changed) = (self.context, std::mem::take(&mut self.has_changed));
         let (watch, is_whole) = (&context.watch, self.is_whole());
         // A node that is cut off may serve old data. Usually, it does not answer.
-        if std::mem::take(&mut self.must_glance) {
+        if std::mem::take(&mut self.must_read_cut_off) {
             let cut_off = context.callable(&self.interpreter.cut_off(), &[]);
             match self.interpreter.is_quiet() {
-                true => _ = self.wish(StepRequest::Glance, &cut_off, DEGRADED_WAIT),
+                true => _ = self.request(StepRequest::Glance, &cut_off, DEGRADED_WAIT),
                 false => self.send(&cut_off, CallRequest::Reads),
             }
         }
@@ -411,7 +411,7 @@ impl<'a> StoryRun<'a> {
             return false;
         }
         if self.interpreter.has_majority() {
-            self.read(&self.interpreter.present(), self.patience());
+            self.read(&self.interpreter.present(), self.timeout());
         }
         // A fault such as a full disk may excuse the end of a server.
         let (nodes, troubled) = (watch.cluster.nodes(), self.interpreter.troubled());
@@ -450,13 +450,13 @@ impl<'a> StoryRun<'a> {
                 .for_each(|node| self.client_control().send(*node, call_request))
         };
         order();
-        self.insist(
+        self.retry_until(
             self.interpreter.failover(),
             || {},
             || self.client_control().has_sent(),
         );
         let has_begun = || nodes.is_empty() || begun() > before;
-        if !self.must_send || has_begun() || self.insist(AGAIN.1, || {}, has_begun) {
+        if !self.must_send || has_begun() || self.retry_until(RETRY_PAUSE.1, || {}, has_begun) {
             return;
         }
         // If a node has few clients, all may still wait for earlier calls.
@@ -465,7 +465,7 @@ impl<'a> StoryRun<'a> {
                 order();
             }
         };
-        if !self.insist(self.context.settle, again, has_begun) {
+        if !self.retry_until(self.context.settle, again, has_begun) {
             self.interpreter
                 .progress()
                 .miss("no client of these nodes was free");
@@ -481,16 +481,16 @@ impl<'a> StoryRun<'a> {
         if !self.interpreter.is_quiet() {
             others.for_each(|node| self.client_control().send(node, CallRequest::Reads));
         }
-        self.writes(nodes, self.interpreter.hope(self.context.settle))
+        self.writes(nodes, self.interpreter.failover_timeout(self.context.settle))
     }
 
     /// Repeats `ask`, ever more rarely, until `is_done`. Returns false if that takes longer than `within`.
-    fn insist(&self, within: Duration, mut ask: impl FnMut(), is_done: impl Fn() -> bool) -> bool {
+    fn retry_until(&self, within: Duration, mut ask: impl FnMut(), is_done: impl Fn() -> bool) -> bool {
         let (began, mut next) = (Instant::now(), Duration::ZERO);
         while began.elapsed() < within && !self.context.enough.is_stopped() {
             if began.elapsed() >= next {
                 ask();
-                next = began.elapsed() + (next / 6).clamp(AGAIN.0, AGAIN.1);
+                next = began.elapsed() + (next / 6).clamp(RETRY_PAUSE.0, RETRY_PAUSE.1);
             }
             std::thread::sleep(POLL_INTERVAL);
             if is_done() {
@@ -504,7 +504,7 @@ impl<'a> StoryRun<'a> {
     fn writes(&self, nodes: &[usize], within: Duration) -> bool {
         if self.interpreter.is_quiet() {
             self.heard
-                .replace(self.wish(StepRequest::Write, &self.callable(nodes), within));
+                .replace(self.request(StepRequest::Write, &self.callable(nodes), within));
             return self.heard.borrow().has_written;
         }
         self.client_control().listen();
@@ -516,7 +516,7 @@ impl<'a> StoryRun<'a> {
                 .into_iter()
                 .for_each(|node| self.client_control().send(*node, CallRequest::Write))
         };
-        self.insist(within, ask, || {
+        self.retry_until(within, ask, || {
             nodes
                 .iter()
                 .any(|node| self.client_control().replies(*node).has_written)
@@ -533,7 +533,7 @@ impl<'a> StoryRun<'a> {
                 .copied()
                 .filter(|node| !self.client_control().replies(*node).has_read)
         };
-        self.insist(
+        self.retry_until(
             within,
             || silent().for_each(|node| self.client_control().send(node, CallRequest::Reads)),
             || silent().next().is_none(),
@@ -542,21 +542,21 @@ impl<'a> StoryRun<'a> {
     }
 
     /// Waits for a write. If the nodes must `agree`, also waits for a read on each, and for their digests.
-    fn lack(&self, nodes: &[usize], agree: bool, within: Duration) -> Option<Lack> {
+    fn lack(&self, nodes: &[usize], agree: bool, within: Duration) -> Option<Obstacle> {
         let (watch, began) = (&self.context.watch, Instant::now());
         if !self.writes(nodes, within) {
-            return Some(Lack::Write);
+            return Some(Obstacle::Write);
         }
         if !agree {
             return None;
         }
-        let patience = if self.all_read {
+        let timeout = if self.all_read {
             within
         } else {
             self.interpreter.failover() / 4
         };
-        if let Some(node) = self.unread(nodes, patience).filter(|_| self.all_read) {
-            return Some(Lack::Read(node));
+        if let Some(node) = self.unread(nodes, timeout).filter(|_| self.all_read) {
+            return Some(Obstacle::Read(node));
         }
         let all = watch.cluster.nodes();
         // A server that refuses reads, or gets none, does not show by them that it is back.
@@ -569,13 +569,13 @@ impl<'a> StoryRun<'a> {
             .any(|node| self.context.injector.look_at(node) == ProcessState::Gone)
             || is_due && watch.system.check_health(&watch.cluster, within).is_err()
         {
-            return Some(Lack::Health);
+            return Some(Obstacle::Health);
         }
         self.context.at_rest(|| self.lack_of_data(nodes, began, within))
     }
 
     /// Waits for the digests of these nodes, until `within` after the time at which the wait for the cluster `began`.
-    fn lack_of_data(&self, nodes: &[usize], began: Instant, within: Duration) -> Option<Lack> {
+    fn lack_of_data(&self, nodes: &[usize], began: Instant, within: Duration) -> Option<Obstacle> {
         let watch = &self.context.watch;
         let (all, mut first) = (watch.cluster.nodes(), None);
         loop {
@@ -583,13 +583,13 @@ impl<'a> StoryRun<'a> {
                 Ok(digests) => digests,
                 // A server that has just started may give none yet. If that lasts, the end of the run says so.
                 Err(_) if began.elapsed() < self.interpreter.failover() => {
-                    std::thread::sleep(AGAIN.0);
+                    std::thread::sleep(RETRY_PAUSE.0);
                     continue;
                 }
                 Err(_) => return None,
             };
             if !health::differing(&digests).is_empty() && watch.differs(&self.context.enough) {
-                return Some(Lack::Equality);
+                return Some(Obstacle::Equality);
             }
             // A copy is behind only as long as it has not moved, and most others are at one position.
             let first: &Vec<_> = first.get_or_insert_with(|| digests.clone());
@@ -612,9 +612,9 @@ impl<'a> StoryRun<'a> {
             };
             let behind = *nodes.iter().find(is_behind)?;
             if began.elapsed() >= within || self.context.enough.is_stopped() {
-                return Some(Lack::Data(behind));
+                return Some(Obstacle::Data(behind));
             }
-            std::thread::sleep((began.elapsed() / 4).clamp(AGAIN.0, AGAIN.1));
+            std::thread::sleep((began.elapsed() / 4).clamp(RETRY_PAUSE.0, RETRY_PAUSE.1));
         }
     }
 
@@ -628,17 +628,17 @@ impl<'a> StoryRun<'a> {
         } = self.context;
         match self.lack(nodes, agree, *settle) {
             None => return true,
-            Some(Lack::Health | Lack::Equality) => return false,
+            Some(Obstacle::Health | Obstacle::Equality) => return false,
             Some(_) => {}
         }
         let (waits, all) = (Waits::begin(watch), watch.cluster.nodes());
         let mut stalled = Stalled::default();
-        match self.lack(nodes, agree, *settle * (watch.patience - 1)) {
+        match self.lack(nodes, agree, *settle * (watch.recovery_factor - 1)) {
             None => return true,
             Some(_) if enough.is_stopped() => return false,
-            Some(Lack::Health | Lack::Equality) => return false,
-            Some(Lack::Write) => {}
-            Some(Lack::Read(node) | Lack::Data(node)) => {
+            Some(Obstacle::Health | Obstacle::Equality) => return false,
+            Some(Obstacle::Write) => {}
+            Some(Obstacle::Read(node) | Obstacle::Data(node)) => {
                 stalled.behind = Some(all[node].name.clone())
             }
         }

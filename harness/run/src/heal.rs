@@ -22,12 +22,12 @@ use runner::{RunError, StopToken, blocking};
 use super::{
     monitor::NodeMonitor,
     overload::Waits,
-    recovery_wait::{AGAIN, Answer, RecoveryWait, Step},
+    recovery_wait::{RETRY_PAUSE, Answer, RecoveryWait, Step},
     start::while_patient,
 };
 
 /// How often the nodes are helped again because writes fail.
-const HELPS: u32 = 2;
+const MOST_REPAIRS: u32 = 2;
 
 /// Undoes all active faults. Returns a message for each one that could not be undone.
 pub(super) async fn heal(injector: &Arc<Injector>) -> Vec<String> {
@@ -139,7 +139,7 @@ impl Recovering {
             if self.stop.is_stopped() || recovered.failure.is_some() {
                 return Ok(());
             }
-            if rounds >= if is_whole { watch.patience } else { 1 } {
+            if rounds >= if is_whole { watch.recovery_factor } else { 1 } {
                 self.record(clients, (from, since), tallies, waits).await;
                 return Ok(());
             }
@@ -152,7 +152,7 @@ impl Recovering {
             rounds += 1;
             let answers = tallies.clone();
             let help = move |this: &Self| this.help(&answers);
-            let may_help = is_whole && helps < HELPS && clients.wrote() < Some(since);
+            let may_help = is_whole && helps < MOST_REPAIRS && clients.wrote() < Some(since);
             if may_help && !self.stop.is_stopped() && self.aside(help).await {
                 self.serves_again(recovered).await;
                 (from, rounds, helps) = (watch.clock.now(), 0, helps + 1);
@@ -292,12 +292,12 @@ impl Recovering {
             ..
         } = self;
         let (cluster, from, began) = (&watch.cluster, watch.clock.now(), Instant::now());
-        let mut patience = RecoveryWait::new(self.settle, watch.patience);
+        let mut wait = RecoveryWait::new(self.settle, watch.recovery_factor);
         let mut recovered = Recovered::default();
         let (mut down, mut illness, mut waits) = (Vec::new(), None, None);
         let blame = loop {
             let tend = |node: &Node| match injector.look_at(node) {
-                ProcessState::Gone if !patience.may_start(&node.name) => {
+                ProcessState::Gone if !wait.may_start(&node.name) => {
                     (ProcessState::Gone, Ok(false))
                 }
                 ProcessState::Gone => (ProcessState::Gone, injector.revive(node)),
@@ -308,7 +308,7 @@ impl Recovering {
             for (node, (life, stays)) in cluster.nodes().iter().zip(tended.into_iter().flatten()) {
                 blame &= life != ProcessState::Unseen || watch.system.processes().is_none();
                 if life == ProcessState::Gone {
-                    patience.ended(&node.name, began.elapsed());
+                    wait.ended(&node.name, began.elapsed());
                     (recovered.started, illness, waits) = (Some(watch.clock.now()), None, None);
                 }
                 match stays {
@@ -329,16 +329,16 @@ impl Recovering {
                 (*named == node.name).then(|| answer.clone())
             };
             if blame && complaint.is_some() && !stop.is_stopped() && self.restart_stopped(answer) {
-                patience.started(began.elapsed());
+                wait.started(began.elapsed());
                 (recovered.started, illness, waits) = (Some(watch.clock.now()), None, None);
             }
-            let within = match patience.next(began.elapsed(), blame, stop.is_stopped()) {
+            let within = match wait.next(began.elapsed(), blame, stop.is_stopped()) {
                 Step::Over => break blame,
                 Step::Watch => None,
                 Step::Check(within) => Some(within),
             };
             if illness.is_some() || within.is_none() {
-                std::thread::sleep(AGAIN);
+                std::thread::sleep(RETRY_PAUSE);
             }
             let Some(within) = within else {
                 continue;
@@ -350,14 +350,14 @@ impl Recovering {
                 break blame;
             };
             illness = answer.err();
-            patience.answered(match illness {
+            wait.answered(match illness {
                 None => Answer::Well,
                 Some(Illness::Loss(_)) => Answer::Loss,
                 Some(_) => Answer::Late,
             });
         };
-        let waited = Duration::from_secs(patience.waited(began.elapsed()).as_secs());
-        recovered.ended = patience.into_ended();
+        let waited = Duration::from_secs(wait.waited(began.elapsed()).as_secs());
+        recovered.ended = wait.into_ended();
         (recovered.is_unwell, recovered.is_down) = (illness.is_some(), !down.is_empty());
         let complaint = illness.as_ref().map(complaint);
         let may_be_late = !matches!(illness, Some(Illness::Loss(_)));

@@ -32,7 +32,7 @@ use super::{
     request::{RunDescription, TargetFacts},
 };
 
-/// A watch with a temporary folder.
+/// A monitor with a temporary folder.
 pub struct IdleMonitor {
     pub(super) watch: NodeMonitor,
     injector: Injector,

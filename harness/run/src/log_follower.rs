@@ -18,7 +18,7 @@ use store::recorded::logs;
 
 use super::{
     log_reader::{Lines, LogReader, Position},
-    monitor::{LOOKS, NodeMonitor},
+    monitor::{POLL_INTERVALS, NodeMonitor},
     provision,
     start::COMPLAINTS,
 };
@@ -26,7 +26,7 @@ use super::{
 /// The number of new bytes at one look from which a log counts as growing fast.
 const FAST: u64 = 1 << 20;
 /// The pause between two looks at such a log.
-const HURRIED: Duration = Duration::from_millis(100);
+const FAST_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How far each log of each node has been searched. The turns of a sweep share this.
 #[derive(Debug, Clone, Default)]
@@ -49,9 +49,9 @@ struct Pass {
 }
 
 /// The readers of a run's logs. They stop when this is dropped.
-pub(super) struct LogFollower(Arc<Shared>);
+pub(super) struct LogFollower(Arc<FollowerState>);
 
-struct Shared {
+struct FollowerState {
     watch: NodeMonitor,
     positions: Positions,
     patterns: Vec<String>,
@@ -72,7 +72,7 @@ impl LogFollower {
         positions: Positions,
     ) -> Self {
         let nodes = watch.cluster.nodes();
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(FollowerState {
             watch: watch.clone(),
             positions,
             patterns,
@@ -124,13 +124,13 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock()
 }
 
-impl Shared {
+impl FollowerState {
     /// Searches the new lines of a node, all of them only if it `is_last`.
     fn catch_up(&self, node: &Node, is_last: bool) -> Pass {
         let (watch, mut searches) = (&self.watch, locked(&self.searches[&node.name]));
         let (mut all, began, now) = (watch.growing_logs(node), Instant::now(), watch.clock.now());
         let sizes = watch.mark_all(node, &all).unwrap_or_default();
-        let mut pause = (began.elapsed() * 20).clamp(LOOKS.0, LOOKS.1);
+        let mut pause = (began.elapsed() * 20).clamp(POLL_INTERVALS.0, POLL_INTERVALS.1);
         let (remote, mut renewal) = (&**watch.cluster.remote(&node.name), None);
         if is_last {
             renewal = watch
@@ -183,7 +183,7 @@ impl Shared {
                 pause = if is_behind {
                     Duration::ZERO
                 } else {
-                    pause.min(HURRIED)
+                    pause.min(FAST_POLL_INTERVAL)
                 };
             }
             if !is_behind {

@@ -9,7 +9,7 @@ use history::Nanos;
 use parking_lot::{Mutex, MutexGuard};
 
 /// The time that a node gets to tell the sizes.
-const PATIENCE: std::time::Duration = std::time::Duration::from_secs(10);
+const SIZE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(10);
 
 /// The size of a log at some moment between two times.
 #[derive(Debug, Clone, Copy)]
@@ -43,7 +43,7 @@ impl Marks {
         let said = remote
             .exec(&Command {
                 root,
-                ..ask.idempotent().deadline(PATIENCE)
+                ..ask.idempotent().deadline(SIZE_TIMEOUT)
             })
             .ok()?;
         let (said, answered, mut sizes) = (said.text(), now(), BTreeMap::new());

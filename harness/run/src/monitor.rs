@@ -25,14 +25,14 @@ use output::{ui::Ui, unwritten};
 use runner::{RunClock, StopToken, blocking, store::RunDir};
 use store::recorded::logs;
 
-use super::{deaths::Deaths, log_marks::Marks, overload::Waits, recovery_wait::PATIENCE};
+use super::{deaths::Deaths, log_marks::Marks, overload::Waits, recovery_wait::RECOVERY_FACTOR};
 
 /// The shortest and the longest time between two looks at a process.
-pub(super) const LOOKS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(5));
+pub(super) const POLL_INTERVALS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(5));
 /// The number of bytes to fetch from the end of a log for its last words. Go prints the stacks of all goroutines after them.
 const LAST_BYTES: u64 = 1 << 20;
 /// The time between two requests for digests.
-const AGAIN: Duration = Duration::from_millis(250);
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
 /// How long the nodes get to reach the same position in the midst of a run.
 const CATCH_UP_TIME: Duration = Duration::from_millis(600);
 /// How often in a row digests must differ to count as different, or cover only some nodes to count as complete.
@@ -55,7 +55,7 @@ pub(super) struct NodeMonitor {
     /// Whether the nodes are processes of this user on this machine, whose files need no root.
     pub(super) is_local: bool,
     /// How many times its recovery time the system gets.
-    pub(super) patience: u32,
+    pub(super) recovery_factor: u32,
     /// Whether an excuse may depend on the time of a log line. Only then are last words dated.
     pub(super) dates_lines: Arc<AtomicBool>,
 }
@@ -76,7 +76,7 @@ impl NodeMonitor {
         Excuses::of(&health, &faults).map(|excuses| ask(&excuses))
     }
 
-    /// Makes an injector report to this watch. With `--fail-fast`, `fail_fast` is stopped at the first crash.
+    /// Makes an injector report to this monitor. With `--fail-fast`, `fail_fast` is stopped at the first crash.
     pub(super) fn listen(&self, injector: Injector, fail_fast: Option<StopToken>) -> Injector {
         if let Some(token) = fail_fast {
             self.deaths.fail_fast.get_or_init(|| token);
@@ -84,7 +84,7 @@ impl NodeMonitor {
         let watch = self.clone();
         let injector = injector.retrying(move |it| watch.record(&Entry::Retried(it.clone())));
         let watch = self.clone();
-        injector.watching(Arc::new(move |sighting| match sighting {
+        injector.watching(Arc::new(move |process_event| match process_event {
             ProcessEvent::Excused(fault, nodes, allowances) => {
                 watch.dates_lines.store(true, Ordering::Relaxed);
                 watch.record(&Entry::Excused(FaultExcuses {
@@ -104,12 +104,12 @@ impl NodeMonitor {
         }))
     }
 
-    /// Returns an injector that only looks at processes and starts them. Its ledger in `folder` stays empty.
+    /// Returns an injector that only looks at processes and starts them. Its undo log in `folder` stays empty.
     pub(super) fn without_faults(&self, folder: &Path) -> Result<Injector, Failure> {
         self.injector(folder, DeadMan::none(), Arc::new(|_: &FaultEvent| {}))
     }
 
-    /// Returns an injector for faults that need no tools, such as a kill. They join the run's record and its ledger.
+    /// Returns an injector for faults that need no tools, such as a kill. They join the run's record and its undo log.
     pub(super) fn with_plain_faults(&self, deadman: DeadMan) -> Result<Injector, Failure> {
         let watch = self.clone();
         let on_step = move |event: &FaultEvent| {
@@ -127,12 +127,12 @@ impl NodeMonitor {
         deadman: DeadMan,
         on_step: OnStep,
     ) -> Result<Injector, Failure> {
-        let (ledger, clock) = (UndoLog::open(&folder.join(LEDGER)), self.clock);
+        let (undo_log, clock) = (UndoLog::open(&folder.join(LEDGER)), self.clock);
         let injector = Injector::new(
             self.cluster.clone(),
             Arc::clone(&self.system),
             Capabilities::default(),
-            ledger.map_err(|e| Failure::infrastructure(e.to_string()))?,
+            undo_log.map_err(|e| Failure::infrastructure(e.to_string()))?,
             deadman,
             Arc::new(move || clock.now()),
             on_step,
@@ -161,7 +161,7 @@ impl NodeMonitor {
             .processes()
             .filter(|it| it.as_daemon(remote.node()).is_some());
         let state =
-            daemons.and_then(|it| remote.run(&it.state(remote.node()).deadline(LOOKS.1)).ok());
+            daemons.and_then(|it| remote.run(&it.state(remote.node()).deadline(POLL_INTERVALS.1)).ok());
         state.is_some_and(|it| it.text().trim() != "gone")
     }
 
@@ -251,7 +251,7 @@ impl NodeMonitor {
             let (injector, node, over) = (Arc::clone(injector), node.clone(), over.clone());
             let watch = self.clone();
             tokio::spawn(async move {
-                let mut pause = LOOKS.0;
+                let mut pause = POLL_INTERVALS.0;
                 while !over.is_stopped() {
                     let _ = tokio::time::timeout(pause, over.stopped()).await;
                     let (injector, node, began) =
@@ -264,15 +264,15 @@ impl NodeMonitor {
                         took
                     };
                     // Looking must not load the machine. It is expensive if each look starts a client such as kubectl.
-                    pause = (blocking(look).await * 20).clamp(LOOKS.0, LOOKS.1);
+                    pause = (blocking(look).await * 20).clamp(POLL_INTERVALS.0, POLL_INTERVALS.1);
                 }
             })
         };
-        let lookers: Vec<_> = self.cluster.nodes().iter().map(keep_looking).collect();
+        let pollers: Vec<_> = self.cluster.nodes().iter().map(keep_looking).collect();
         let done = work.await;
         over.stop();
-        for looker in lookers {
-            if let Err(panic) = looker.await {
+        for poller in pollers {
+            if let Err(panic) = poller.await {
                 std::panic::resume_unwind(panic.into_panic());
             }
         }
@@ -345,7 +345,7 @@ impl NodeMonitor {
                 (known, since) = (lists, Instant::now());
             }
             let waits = waits.get_or_insert_with(|| Waits::begin(self));
-            if began.elapsed() >= settle * self.patience {
+            if began.elapsed() >= settle * self.recovery_factor {
                 match since.elapsed() >= settle {
                     true => answer.overload = waits.overload(self),
                     false => {
@@ -423,7 +423,7 @@ impl NodeMonitor {
             if waits.is_none() && !lagging.is_empty() && began.elapsed() >= within {
                 waits = Some(Waits::begin(self));
             }
-            let until = began + within * if lagging.is_empty() { 1 } else { self.patience };
+            let until = began + within * if lagging.is_empty() { 1 } else { self.recovery_factor };
             // After the time limit, a difference still gets its rounds, so that one glimpse is never a finding.
             let late = Instant::now() >= until;
             if rounds >= ROUNDS || differing.is_empty() && (late || settled && whole) {
@@ -431,10 +431,10 @@ impl NodeMonitor {
             }
             // Answers may be slow, so a difference that stays is never given up.
             asked += 1;
-            if began.elapsed() >= within * (PATIENCE + 1) && asked >= ROUNDS && !still {
+            if began.elapsed() >= within * (RECOVERY_FACTOR + 1) && asked >= ROUNDS && !still {
                 break (Vec::new(), Some(CHANGING.to_owned()));
             }
-            std::thread::sleep(AGAIN);
+            std::thread::sleep(RETRY_PAUSE);
         };
         let at = self.clock.now();
         lagging.retain(|_, (_, since)| since.elapsed() >= within);

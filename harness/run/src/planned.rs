@@ -15,7 +15,7 @@ use runner::{Client, Driver, Limits, Sink, Target, blocking};
 use super::context::RunContext;
 
 /// The time limit for one step of a fault.
-const PATIENCE: Duration = Duration::from_secs(120);
+const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 
 pub(super) async fn play(
     context: &RunContext,
@@ -32,14 +32,14 @@ pub(super) async fn play(
         plan = plan.widened();
     }
     context.progress.get_or_init(|| plan.progress());
-    let mut patience = PATIENCE + watch.cluster.slack() * 4;
+    let mut timeout = STEP_TIMEOUT + watch.cluster.slack() * 4;
     if config.nodes.hosts > 0 && config.faults.kinds().contains(&Kind::Power) {
-        patience += watch.cluster.boots_within();
+        timeout += watch.cluster.boots_within();
     }
     let limits = Limits {
-        op_deadline: patience,
+        op_deadline: timeout,
         // A node may take a long time to restart.
-        stall: patience,
+        stall: timeout,
         ..Limits::default()
     };
     let names = Nodes::new(nodes.iter().map(|it| &it.name));
@@ -52,7 +52,7 @@ pub(super) async fn play(
     let (workers, enough) = (plan.workers().max(1), context.enough.clone());
     let mut nemesis = Driver::new(target, nodes, workers, limits, watch.clock, sinks)?;
     let faults = async move {
-        let ended = nemesis.run(Box::new(plan), &enough, time + patience).await;
+        let ended = nemesis.run(Box::new(plan), &enough, time + timeout).await;
         ended.and(nemesis.close().await).map_err(|e| e.to_string())
     };
     context.work_beside(clients, faults).await

@@ -20,7 +20,7 @@ use super::{
 };
 
 /// The age at which a write of the workload no longer shows that the system takes writes.
-const LATELY: Duration = Duration::from_secs(2);
+const RECENT_WRITE: Duration = Duration::from_secs(2);
 
 /// The results of the phases.
 pub(super) struct WorkloadOutcome {
@@ -58,7 +58,7 @@ pub(super) async fn recover(
     };
     let mut recovered = recovering.serves().await;
     if failure.is_none() && !unhealed && !stop.is_stopped() {
-        let lately = Nanos(from.0.saturating_sub(LATELY.as_nanos() as u64));
+        let lately = Nanos(from.0.saturating_sub(RECENT_WRITE.as_nanos() as u64));
         let calm = watch.so_far(|excuses| excuses.calm()).flatten();
         let calm = calm.map_or(lately, |calm| calm.max(lately));
         let wrote = recovering.takes_writes(&mut *clients, calm, &mut recovered);
@@ -135,13 +135,13 @@ pub(super) async fn recover(
     })
     .await;
     let failure = failure.or(watch.unrecorded.get().map(Failure::infrastructure));
-    // After an error, the journal may lack calls that the sieve has seen.
+    // After an error, the journal may lack calls that the windowed checker has seen.
     let sifted = failure.is_none().then(|| context.sifted.clone());
-    let mishap = context.mishap.get().cloned();
+    let injection_error = context.injection_error.get().cloned();
     WorkloadOutcome {
         phases,
         ended: recovered.ended,
-        broken: mishap.into_iter().chain(still_active).collect(),
+        broken: injection_error.into_iter().chain(still_active).collect(),
         unhealed,
         sifted: sifted.unwrap_or_default(),
         failure,
@@ -156,10 +156,10 @@ async fn read(
     clients: &mut dyn ClientPool,
 ) -> Result<Window, Failure> {
     context.watch.ui.phase("final reads", Duration::ZERO);
-    let patience = context.config.run.op_timeout.0 * 4 + SLACK;
-    let read = caught_async(clients.look(&context.stop, patience)).await;
+    let timeout = context.config.run.op_timeout.0 * 4 + SLACK;
+    let read = caught_async(clients.look(&context.stop, timeout)).await;
     if let (Ok(Ok(read)), true) = (&read, seems_well && by.blame) {
-        caught_async(refusal::outwait(&by, clients, window(read).from)).await?;
+        caught_async(refusal::await_reads(&by, clients, window(read).from)).await?;
     }
     blocking(move || by.watch.compare(by.settle, by.blame, &by.stop)).await;
     Ok(window(&read??))

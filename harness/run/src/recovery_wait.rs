@@ -4,23 +4,23 @@
 use std::{collections::BTreeMap, time::Duration};
 
 /// How many times its recovery time a system gets before the run says that it does not recover.
-pub(super) const PATIENCE: u32 = 3;
+pub(super) const RECOVERY_FACTOR: u32 = 3;
 /// How long it gets if nobody has stated that time. Real servers replay logs, and wait for leases and sessions to run out.
 const UNSTATED: Duration = Duration::from_secs(180);
 /// How much longer than its recovery time a system is asked if it says that something is lost. It may have just come back.
-const SECOND_LOOK: Duration = Duration::from_secs(5);
+const RECHECK_TIME: Duration = Duration::from_secs(5);
 /// How often a process may end after it was started here. After that, the node does not start.
 const STARTS: u32 = 3;
 /// How long a process that was started here is watched before the health check begins.
 const STAYS: Duration = Duration::from_secs(2);
 /// The pause before the processes are looked at again, and the shortest time for a health check.
-pub(super) const AGAIN: Duration = Duration::from_millis(200);
+pub(super) const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
 /// Returns how many times its recovery time `settle` a system gets.
 pub(super) fn times(settle: Duration, is_assumed: bool) -> u32 {
     match is_assumed {
-        true => PATIENCE.max(UNSTATED.as_millis().div_ceil(settle.as_millis().max(1)) as u32),
-        false => PATIENCE,
+        true => RECOVERY_FACTOR.max(UNSTATED.as_millis().div_ceil(settle.as_millis().max(1)) as u32),
+        false => RECOVERY_FACTOR,
     }
 }
 
@@ -98,7 +98,7 @@ impl RecoveryWait {
     pub(super) fn next(&self, now: Duration, to_blame: bool, is_stopped: bool) -> Step {
         let most = match (to_blame, self.answer) {
             (false, _) => self.settle,
-            (true, Some(Answer::Loss)) => self.settle + SECOND_LOOK,
+            (true, Some(Answer::Loss)) => self.settle + RECHECK_TIME,
             (true, _) => self.settle * self.times,
         };
         let waited = self.waited(now);
@@ -108,7 +108,7 @@ impl RecoveryWait {
             Some(_) if waited >= most => Step::Over,
             // A health check may wait a long time for a process that has ended. So first see whether the started processes stay.
             _ if self.started.is_some() && waited < STAYS => Step::Watch,
-            _ => Step::Check(self.settle.min(most.saturating_sub(waited).max(AGAIN))),
+            _ => Step::Check(self.settle.min(most.saturating_sub(waited).max(RETRY_PAUSE))),
         }
     }
 
@@ -128,10 +128,10 @@ mod tests {
 
     /// Returns when the wait ends for a system with a recovery time of 10 s whose checks take all their time, and always say this.
     fn ends_at(answer: Answer, to_blame: bool) -> Duration {
-        let (mut patience, mut now) = (RecoveryWait::new(s(10), PATIENCE), s(0));
-        while let Step::Check(within) = patience.next(now, to_blame, false) {
+        let (mut wait, mut now) = (RecoveryWait::new(s(10), RECOVERY_FACTOR), s(0));
+        while let Step::Check(within) = wait.next(now, to_blame, false) {
             now += within;
-            patience.answered(answer);
+            wait.answered(answer);
         }
         now
     }
@@ -146,42 +146,42 @@ mod tests {
 
     #[test]
     fn a_start_gives_the_system_its_whole_time_again_and_voids_the_last_answer() {
-        let mut patience = RecoveryWait::new(s(10), PATIENCE);
-        patience.answered(Answer::Well);
-        patience.ended("n1", s(29));
-        assert_eq!(patience.next(s(30), true, false), Step::Watch);
-        assert_eq!(patience.next(s(31), true, false), Step::Check(s(10)));
-        patience.answered(Answer::Late);
-        assert_eq!(patience.next(s(55), true, false), Step::Check(s(4)));
-        assert_eq!(patience.next(s(59), true, false), Step::Over);
+        let mut wait = RecoveryWait::new(s(10), RECOVERY_FACTOR);
+        wait.answered(Answer::Well);
+        wait.ended("n1", s(29));
+        assert_eq!(wait.next(s(30), true, false), Step::Watch);
+        assert_eq!(wait.next(s(31), true, false), Step::Check(s(10)));
+        wait.answered(Answer::Late);
+        assert_eq!(wait.next(s(55), true, false), Step::Check(s(4)));
+        assert_eq!(wait.next(s(59), true, false), Step::Over);
     }
 
     #[test]
     fn a_process_is_started_three_times_and_a_restart_does_not_count() {
-        let mut patience = RecoveryWait::new(s(10), PATIENCE);
-        patience.started(s(0));
+        let mut wait = RecoveryWait::new(s(10), RECOVERY_FACTOR);
+        wait.started(s(0));
         for _ in 0..3 {
-            assert!(patience.may_start("n1"));
-            patience.ended("n1", s(1));
+            assert!(wait.may_start("n1"));
+            wait.ended("n1", s(1));
         }
-        assert!(!patience.may_start("n1") && patience.may_start("n2"));
-        assert_eq!(patience.into_ended(), ["n1"]);
+        assert!(!wait.may_start("n1") && wait.may_start("n2"));
+        assert_eq!(wait.into_ended(), ["n1"]);
     }
 
     #[test]
     fn a_stopped_run_waits_for_nothing() {
         assert_eq!(
-            RecoveryWait::new(s(10), PATIENCE).next(s(0), true, true),
+            RecoveryWait::new(s(10), RECOVERY_FACTOR).next(s(0), true, true),
             Step::Over
         );
     }
 
     #[test]
     fn a_system_without_a_stated_time_gets_three_minutes_and_no_more() {
-        let mut patience = RecoveryWait::new(s(15), times(s(15), true));
-        patience.answered(Answer::Late);
-        assert_eq!(patience.next(s(170), true, false), Step::Check(s(10)));
-        assert_eq!(patience.next(s(180), true, false), Step::Over);
+        let mut wait = RecoveryWait::new(s(15), times(s(15), true));
+        wait.answered(Answer::Late);
+        assert_eq!(wait.next(s(170), true, false), Step::Check(s(10)));
+        assert_eq!(wait.next(s(180), true, false), Step::Over);
         assert_eq!([times(s(15), false), times(s(100), true)], [3, 3]);
     }
 }

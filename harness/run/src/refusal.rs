@@ -8,7 +8,7 @@ use runner::blocking;
 use super::{
     heal::{Recovering, seen},
     overload::Waits,
-    recovery_wait::AGAIN,
+    recovery_wait::RETRY_PAUSE,
 };
 
 /// The smallest number of further reads that the node must refuse.
@@ -16,7 +16,7 @@ const TRIES: u32 = 2;
 
 /// Asks such a node for as long as one that fails its health check, counted `from` the first final read. Records it if it goes on
 /// refusing.
-pub(super) async fn outwait(by: &Recovering, clients: &mut dyn ClientPool, from: Nanos) {
+pub(super) async fn await_reads(by: &Recovering, clients: &mut dyn ClientPool, from: Nanos) {
     let (mut waits, mut tries) = (None, 0);
     let (node, answer) = loop {
         let refusal = tokio::select! {
@@ -25,14 +25,14 @@ pub(super) async fn outwait(by: &Recovering, clients: &mut dyn ClientPool, from:
         };
         let Some(refusal) = refusal else { return };
         tries += 1;
-        if tries >= TRIES && by.watch.clock.now().since(from) >= by.settle * by.watch.patience {
+        if tries >= TRIES && by.watch.clock.now().since(from) >= by.settle * by.watch.recovery_factor {
             break refusal;
         }
         if waits.is_none() {
             let watch = by.watch.clone();
             waits = Some(blocking(move || Waits::begin(&watch)).await);
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RETRY_PAUSE).await;
     };
     let Recovering {
         watch, injector, ..

@@ -20,12 +20,12 @@ fn settle(cluster: &Cluster, config: &Config) -> Result<Cluster, Failure> {
     use std::sync::Arc;
 
     // The next step of an episode does not wait for a server that starts.
-    let (home, is_hasty) = (
+    let (home, skips_start_wait) = (
         &cluster.control_addresses[0],
         config.schedule.has_episodes(),
     );
     let each = cluster.on_each(cluster.nodes(), |node, _| {
-        match agent::Resident::start(Arc::clone(cluster.remote(&node.name)), home, is_hasty) {
+        match agent::Resident::start(Arc::clone(cluster.remote(&node.name)), home, skips_start_wait) {
             Ok(resident) => Ok(Arc::new(resident) as Arc<dyn control::Remote>),
             Err(e) => Err(control::Error::Io {
                 node: node.name.clone(),

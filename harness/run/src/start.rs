@@ -48,7 +48,7 @@ pub(super) fn with_system(
     let data = system.data_files().filter(|_| ready.config.nodes.is_lab);
     let spec = ready.config.schedule.live().cloned().unwrap_or_default();
     let asked = (&spec, &ready.config.faults);
-    let sight = WatchedMoments::find(
+    let watched = WatchedMoments::find(
         asked,
         ready.config.schedule.story(),
         &cluster,
@@ -57,15 +57,15 @@ pub(super) fn with_system(
         &ourselves()?,
     )
     .map_err(Failure::usage)?;
-    if let Some(lacks) = sight.lacks() {
+    if let Some(lacks) = watched.lacks() {
         ui.note(lacks);
     }
-    let (disks, environments) = lay(&ready, &sight)?;
+    let (disks, environments) = lay(&ready, &watched)?;
     ready.mounts = disks.after_boot();
     // Dropping the last reference to `uploads` would remove the uploaded files from the nodes. Keep a reference, because the files
     // are needed until the last filesystem is unmounted.
     let _uploads = Arc::clone(&ready.capabilities.uploads);
-    let ledger = ready.dir.path().join(LEDGER);
+    let undo_log = ready.dir.path().join(LEDGER);
     let dir = ready.dir.clone();
     let timers = ready.deadman.unused();
     let mut deployed = None;
@@ -74,7 +74,7 @@ pub(super) fn with_system(
     let fence = Fence::around(&cluster, &*system, deadman).filter(|_| !ready.config.nodes.has_own_lab());
     let concluded = bug_report::caught(|| {
         if let Some(fence) = &fence {
-            let opened = UndoLog::open(&ledger).map_err(|e| e.to_string());
+            let opened = UndoLog::open(&undo_log).map_err(|e| e.to_string());
             opened.and_then(|it| fence.set_up(&*system, &it)).map_err(|why| {
                 Failure::infrastructure(format!(
                     "{} runs the jobs of whoever connects, and cannot be closed to strangers, so it was not started: {why}",
@@ -85,7 +85,7 @@ pub(super) fn with_system(
         if ready.config.nodes.sets_up_servers && ready.config.nodes.hosts > 0 {
             deployed = Some(Deployed::note(&cluster, &*system, &dir)?);
         }
-        start(ready, sight, &disks, &environments, ui, test)
+        start(ready, watched, &disks, &environments, ui, test)
     });
     control::interrupt::forbid();
     let concluded = concluded.and_then(|concluded| concluded);
@@ -101,7 +101,7 @@ pub(super) fn with_system(
         ui.note(&format!("could not keep all data directories: {e}"));
     }
     if concluded.as_ref().is_err_and(|e| e.exit == Exit::Bug) {
-        heal_after_a_bug(&ledger, &cluster, ui);
+        heal_after_a_bug(&undo_log, &cluster, ui);
     }
     // Unmount the filesystems first. Stopping the system removes its directories, which must not contain mounts at that point.
     let unmounted = disks.unmount();
@@ -134,8 +134,8 @@ pub(super) fn with_system(
 }
 
 /// Undoes the faults that a bug in schism left behind, as `schism heal` would.
-fn heal_after_a_bug(ledger: &Path, cluster: &Cluster, ui: &Ui) {
-    match heal_ledger(ledger, cluster, HEALING) {
+fn heal_after_a_bug(undo_log: &Path, cluster: &Cluster, ui: &Ui) {
+    match heal_ledger(undo_log, cluster, HEALING) {
         Ok(report) => {
             for left in report.left {
                 ui.warn(&format!(
@@ -150,22 +150,22 @@ fn heal_after_a_bug(ledger: &Path, cluster: &Cluster, ui: &Ui) {
 
 /// Prepares the nodes for faults before the system starts. Mounts fault-injecting filesystems over the data directories, and sets
 /// up environment variables for the system's processes.
-fn lay(ready: &PreparedRun, sight: &WatchedMoments) -> Result<(Disks, Environments), Failure> {
+fn lay(ready: &PreparedRun, watched: &WatchedMoments) -> Result<(Disks, Environments), Failure> {
     let broken =
         |e: String| Failure::infrastructure(format!("cannot prepare the run for faults: {e}"));
-    let ledger =
+    let undo_log =
         UndoLog::open(&ready.dir.path().join(LEDGER)).map_err(|e| broken(e.to_string()))?;
     let run = ready.dir.id();
     let uploads = &ready.capabilities.uploads;
     uploads.guard(&ready.deadman).map_err(broken)?;
-    let timers = (run.as_str(), &ledger, &ready.deadman);
+    let timers = (run.as_str(), &undo_log, &ready.deadman);
     supervisors::guard(&ready.cluster, &**ready.service.system(), timers).map_err(broken)?;
     let environments = Environments::lay(
         &ready.config.faults,
         &ready.cluster,
         &**ready.service.system(),
         &ready.capabilities,
-        (&run, &ledger, &ready.deadman),
+        (&run, &undo_log, &ready.deadman),
     )
     .map_err(|e| {
         Failure::infrastructure(format!("cannot prepare libfaketime for the processes: {e}"))
@@ -176,17 +176,17 @@ fn lay(ready: &PreparedRun, sight: &WatchedMoments) -> Result<(Disks, Environmen
         keeps: remains::kept_each_time(&ready.config),
     };
     let disks = Disks::mount_on(
-        (&medium, sight),
+        (&medium, watched),
         &ready.config.faults,
         &ready.cluster,
         &**ready.service.system(),
         &ready.capabilities,
-        (&run, &ledger, &ready.deadman),
+        (&run, &undo_log, &ready.deadman),
     );
     match disks {
         Ok(disks) => Ok((disks, environments)),
         Err(e) => {
-            // If this fails, the ledger (the run's journal of undo commands) still lists what has to be removed.
+            // If this fails, the undo log still lists what has to be removed.
             let _ = environments.remove();
             Err(broken(e))
         }
@@ -195,7 +195,7 @@ fn lay(ready: &PreparedRun, sight: &WatchedMoments) -> Result<(Disks, Environmen
 
 fn start(
     mut ready: PreparedRun,
-    sight: WatchedMoments,
+    watched: WatchedMoments,
     disks: &Disks,
     environments: &Environments,
     ui: &Arc<Ui>,
@@ -241,7 +241,7 @@ fn start(
         Err(failure) if IdleMonitor::new(&ready.config, &ready.service, cluster, ui)?.look()? => {
             return test(Started {
                 ready,
-                sight,
+                watched,
                 unprepared: Some(failure),
             });
         }
@@ -273,7 +273,7 @@ fn start(
     ready.dir.write_json(META, &ready.meta)?;
     test(Started {
         ready,
-        sight,
+        watched,
         unprepared: None,
     })
 }

@@ -30,7 +30,7 @@ pub(super) trait StepCalls<'a> {
     fn interpreter(&mut self) -> &mut StoryInterpreter<'a>;
 
     /// Makes the calls of a step. Returns false if more steps would only hide what has gone wrong.
-    fn call(&mut self, told: &mut StepRecord, nodes: &[usize]) -> bool;
+    fn call(&mut self, step_record: &mut StepRecord, nodes: &[usize]) -> bool;
 }
 
 /// Tells the story, and returns the time that it took.
@@ -49,15 +49,15 @@ pub(super) async fn play(
     let (clients, calling) = clients::lend(context, clients);
     let telling = blocking(move || {
         let tell = |switch| tell(&own, &story, switch, &clients);
-        let told = bug_report::caught(|| match story.wants_switch() {
+        let step_record = bug_report::caught(|| match story.wants_switch() {
             true => with_switch(&own, tell),
             false => tell(None),
         });
-        told.flatten()
+        step_record.flatten()
     });
-    let (told, called) = tokio::join!(telling, calling);
+    let (step_record, called) = tokio::join!(telling, calling);
     called?;
-    told.map(|()| Window {
+    step_record.map(|()| Window {
         from,
         until: context.watch.clock.now(),
     })
@@ -80,18 +80,18 @@ fn tell(
         written: &|| clients.client_control().written(),
     };
     let interpreter = StoryInterpreter::new(&context.injector, switch, setup).map_err(Failure::usage)?;
-    let mut scene = StoryRun::new(context, story, clients, interpreter);
+    let mut story_run = StoryRun::new(context, story, clients, interpreter);
     let (mut tally, mut steps) = (Tally::default(), 0);
-    let mut record = |told: &StepRecord| {
-        tally.add(told);
+    let mut record = |step_record: &StepRecord| {
+        tally.add(step_record);
         steps += 1;
-        Ok(watch.dir.append_json(StepRecord::FILE, told)?)
+        Ok(watch.dir.append_json(StepRecord::FILE, step_record)?)
     };
     let progress = context
         .progress
-        .get_or_init(|| scene.interpreter.progress().clone());
-    let taken = match scene.open() {
-        true => take_steps(context, began, &mut scene, &mut record),
+        .get_or_init(|| story_run.interpreter.progress().clone());
+    let taken = match story_run.open() {
+        true => take_steps(context, began, &mut story_run, &mut record),
         false => Ok(false),
     };
     let (goes_on, mut written) = (!matches!(taken, Ok(false)), taken.map(drop));
@@ -106,28 +106,28 @@ fn tell(
     }
     if goes_on
         && !is_over()
-        && let Some(told) = scene.interpreter.last_change()
+        && let Some(step_record) = story_run.interpreter.last_change()
     {
         match story.steps() {
             // The record of a written story has only its own steps, so that a repetition takes the same.
-            Some(_) => tally.add(&told),
-            None => written = written.and(record(&told)),
+            Some(_) => tally.add(&step_record),
+            None => written = written.and(record(&step_record)),
         }
     }
     // The end of the run tries again, and reports what stays.
-    let _ = scene.interpreter.close();
+    let _ = story_run.interpreter.close();
     // A late answer may be just what a written story is about.
     if story.steps().is_none() {
         clients.halt();
     }
-    scene.interpreter.review(!context.stop.is_stopped());
+    story_run.interpreter.review(!context.stop.is_stopped());
     context.further_rest.store(false, Ordering::Relaxed);
-    if let Some(coverage) = scene.interpreter.coverage() {
+    if let Some(coverage) = story_run.interpreter.coverage() {
         watch.dir.write_json(Coverage::FILE, &coverage)?;
     }
     let (time, failover) = (
         began.elapsed().as_secs_f64(),
-        scene.interpreter.failover().as_millis(),
+        story_run.interpreter.failover().as_millis(),
     );
     watch.ui.note(&match is_quiet {
         true => format!("story: {steps} steps; {} lists them", StepRecord::FILE),
@@ -168,14 +168,14 @@ fn take_steps(
         }) else {
             break;
         };
-        if let Verb::Episode(_) = acted.told.step.verb {
-            ui.line(&acted.told.step.to_string());
+        if let Verb::Episode(_) = acted.record.step.verb {
+            ui.line(&acted.record.step.to_string());
         }
         if !acted.nodes.is_empty() {
-            goes_on = calls.call(&mut acted.told, &acted.nodes);
+            goes_on = calls.call(&mut acted.record, &acted.nodes);
         }
         if acted.is_recorded {
-            record(&acted.told)?;
+            record(&acted.record)?;
         }
     }
     Ok(goes_on)

@@ -32,7 +32,7 @@ use super::{
 const ENDLESS: Duration = Duration::from_secs(365 * 24 * 3600);
 
 /// In episodes, the first workload has so many times the clients of the others, because it must call while earlier calls hang.
-const SPARE: usize = 6;
+const FIRST_WORKLOAD_FACTOR: usize = 6;
 
 type Clients = Box<dyn ClientPool>;
 
@@ -95,7 +95,7 @@ pub(super) fn open<'a>(
             seed: first.seed.derive(name),
             expect,
             clients: match config.schedule.has_episodes() {
-                true => first.clients.div_ceil(SPARE * first.nodes.len()) * first.nodes.len(),
+                true => first.clients.div_ceil(FIRST_WORKLOAD_FACTOR * first.nodes.len()) * first.nodes.len(),
                 false => first.clients,
             },
             time: time(config),
@@ -221,9 +221,9 @@ impl ClientPool for All {
     fn look<'a>(
         &'a mut self,
         stop: &'a StopToken,
-        patience: Duration,
+        timeout: Duration,
     ) -> BoxFuture<'a, Result<PhaseSummary, RunError>> {
-        let each = join_all(self.0.iter_mut().map(|it| it.look(stop, patience)));
+        let each = join_all(self.0.iter_mut().map(|it| it.look(stop, timeout)));
         Box::pin(async { joined(each.await) })
     }
 

@@ -48,7 +48,7 @@ struct Timers {
     run: String,
     lease: Duration,
     cluster: Cluster,
-    state: Mutex<State>,
+    state: Mutex<TimerState>,
     /// Notified when `state.over` is set.
     over: Condvar,
     /// The pending undos of each node, by name. They stay locked while they are sent, because two calls of `arm` at the same time
@@ -57,7 +57,7 @@ struct Timers {
 }
 
 #[derive(Default)]
-struct State {
+struct TimerState {
     /// The loops that were started: the node, and whether the loop runs as root.
     loops: BTreeSet<(String, bool)>,
     /// The nodes whose lease is being renewed.
@@ -97,7 +97,7 @@ impl DeadMan {
     }
 
     /// Returns the command that stops one of the node's timers. A node can have a timer for root and a timer for another user,
-    /// and `undo.root` selects between them. The caller records the command in the ledger, the run's journal of undos. Returns
+    /// and `undo.root` selects between them. The caller records the command in the undo log, the run's journal of undos. Returns
     /// `None` if there are no timers.
     pub(crate) fn stop_command(&self, node: &str, undo: &Command) -> Option<Command> {
         self.0
@@ -114,15 +114,15 @@ impl DeadMan {
     }
 
     /// Gives the node's timer an undo for something that exists during the whole run. This undo runs after the undos of all
-    /// faults. The undo is written to the ledger before the timer gets it.
+    /// faults. The undo is written to the undo log before the timer gets it.
     pub fn arm_for_run(
         &self,
         node: &str,
         what: &str,
         undo: &Command,
-        ledger: &UndoLog,
+        undo_log: &UndoLog,
     ) -> Result<(), String> {
-        let note = |command| ledger.timer(node, command).map_err(|e| e.to_string());
+        let note = |command| undo_log.timer(node, command).map_err(|e| e.to_string());
         note(undo)?;
         if let Some(stop) = self.stop_command(node, undo) {
             note(&stop)?;
@@ -213,7 +213,7 @@ impl Drop for DeadMan {
 }
 
 impl Timers {
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, TimerState> {
         self.state.lock()
     }
 

@@ -129,7 +129,7 @@ impl Fault for Corrupt {
         };
         let mut probes = Vec::new();
         let act = |node: &Node| {
-            let (action, probe) = self.spoil(view, node, how, seed, rng.random())?;
+            let (action, probe) = self.damage_file(view, node, how, seed, rng.random())?;
             probes.push(probe);
             Ok(action)
         };
@@ -147,7 +147,7 @@ impl Fault for Corrupt {
 }
 
 impl Corrupt {
-    fn spoil(
+    fn damage_file(
         &self,
         view: &View<'_>,
         node: &Node,
@@ -177,10 +177,10 @@ impl Corrupt {
             "probability": self.probability.unwrap_or(PROBABILITY), "damage": self.damage(how),
         });
         let helper = view.helper(node)?;
-        let spoil =
+        let damage_file =
             |verb: &str, word: &str| Command::new([helper, "node", "spoil", verb, word]).root();
-        let apply = spoil("apply", &request.to_string()).deadline(Duration::from_secs(90));
-        let undo = spoil("undo", &record).idempotent();
+        let apply = damage_file("apply", &request.to_string()).deadline(Duration::from_secs(90));
+        let undo = damage_file("undo", &record).idempotent();
         let (kill, start) = (processes.kill(node), processes.start(node));
         let apply = if self.restart {
             // Ignore a failed start: a system may refuse to start with damaged data, and this fault tests such reactions.
@@ -195,7 +195,7 @@ impl Corrupt {
         } else {
             apply
         };
-        let probe = effect(node, spoil("status", &record).idempotent(), some(), none());
+        let probe = effect(node, damage_file("status", &record).idempotent(), some(), none());
         let action = Action {
             node: node.name.clone(),
             apply,

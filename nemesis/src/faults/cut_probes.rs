@@ -6,7 +6,7 @@ use control::{Manner, Node, Protocol};
 use rand::seq::SliceRandom;
 use rand_pcg::Pcg64;
 
-use super::shapes::Drawn;
+use super::shapes::AssignedShape;
 use crate::{
     PROBE_PORT,
     plan::{Action, Ask, CLIENTS, Expect, Probe, Role, View},
@@ -50,7 +50,7 @@ pub(super) fn probes(
     fault: &str,
     manner: &Manner,
     view: &View<'_>,
-    drawn: &Drawn<'_>,
+    drawn: &AssignedShape<'_>,
     isolated: &[&Node],
     actions: &[Action],
     rng: &mut Pcg64,

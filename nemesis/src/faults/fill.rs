@@ -27,7 +27,7 @@ shift
 for data; do rm -f "$data/.schism-fill-$mark" || exit 1; done
 "#;
 /// Prints the free space, in KiB, for the data directory that has the least. The arguments are the data directories.
-const LOOK: &str = r#"
+const PROBE_SCRIPT: &str = r#"
 least=
 for data; do
   free=$(($(stat -f -c '%a * %S' "$data") / 1024)) || exit 1
@@ -114,7 +114,7 @@ impl Fault for Fill {
             let undo = script(UNDO, std::slice::from_ref(&mark)).idempotent();
             probes.push(effect(
                 node,
-                script(LOOK, &[]).idempotent(),
+                script(PROBE_SCRIPT, &[]).idempotent(),
                 Expect::Between(0, NOTHING),
                 Expect::Between(NOTHING + 1, i64::MAX),
             ));

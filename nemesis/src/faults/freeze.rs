@@ -24,7 +24,7 @@ const UNDO: &str = concat!(
     include_str!("freeze/group.sh"),
     include_str!("freeze/undo.sh")
 );
-const LOOK: &str = concat!(
+const PROBE_SCRIPT: &str = concat!(
     include_str!("freeze/group.sh"),
     include_str!("freeze/look.sh")
 );
@@ -97,7 +97,7 @@ impl Fault for Freeze {
                     probe: Probe {
                         ask: Ask::On {
                             node: node.name.clone(),
-                            command: script(LOOK, &line(&state)?),
+                            command: script(PROBE_SCRIPT, &line(&state)?),
                         },
                         ..process::state(processes, node, Expect::Prints("frozen".into()))
                     },

@@ -6,7 +6,7 @@ use control::{Cluster, Node};
 
 use super::{
     links::Links,
-    shapes::{Drawn, in_order},
+    shapes::{AssignedShape, in_order},
     shaping::{self, Effects},
 };
 use crate::{Plan, Skip, View, net::Layer};
@@ -15,7 +15,7 @@ const ALONG: &str = "nodes that share a host share its links";
 const WITHIN: &str = "these nodes share a host, within which no link can be struck";
 
 /// Returns the first node on the host of this one, if that is another. Only the nodes of roles can share a host.
-pub(crate) fn elder<'a>(cluster: &'a Cluster, node: &Node) -> Option<&'a Node> {
+pub(crate) fn first_on_host<'a>(cluster: &'a Cluster, node: &Node) -> Option<&'a Node> {
     let is_placed =
         !cluster.layout().is_empty() && cluster.remote(&node.name).container().is_none();
     let first = cluster.nodes().iter().find(|it| it.address == node.address);
@@ -51,10 +51,10 @@ fn along(view: &View<'_>, named: &[String]) -> Vec<String> {
 
 /// Widens a partition to the links between the hosts of its nodes.
 pub(super) fn cut<'a>(
-    asked: &Drawn<'_>,
+    asked: &AssignedShape<'_>,
     view: &View<'a>,
     notes: &mut Vec<String>,
-) -> Result<Drawn<'a>, Skip> {
+) -> Result<AssignedShape<'a>, Skip> {
     let host = |at: usize| &asked.order[at].address;
     let cuts = BTreeSet::from_iter(
         asked
@@ -70,7 +70,7 @@ pub(super) fn cut<'a>(
     let is_isolated = |node: &&Node| (0..asked.isolated).any(|at| *host(at) == node.address);
     let mut order = Vec::from_iter(view.nodes);
     order.sort_by_key(|it| !is_isolated(it));
-    let mut wide = Drawn {
+    let mut wide = AssignedShape {
         isolated: order.partition_point(is_isolated),
         links: Links::keeping(order.len(), |a, b| {
             !cuts.contains(&(&order[a].address, &order[b].address))

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     choice,
-    process::{self, Deed},
+    process::{self, ProcessAction},
 };
 use crate::{
     Case, Kind,
@@ -27,7 +27,7 @@ pub struct Kill {
     pub at: Vec<Aim>,
 }
 
-const DEED: Deed = Deed {
+const ACTION: ProcessAction = ProcessAction {
     kind: Kind::Kill,
     words: "kill -9",
     apply: |processes, node| processes.kill(node),
@@ -50,8 +50,8 @@ impl Fault for Kill {
     choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let own = process::controlled(view)?.kill_words();
-        let words = own.unwrap_or(DEED.words);
-        process::plan(&Deed { words, ..DEED }, &self.at, view, seed)
+        let words = own.unwrap_or(ACTION.words);
+        process::plan(&ProcessAction { words, ..ACTION }, &self.at, view, seed)
     }
     fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
         process::wants_leader(&self.at, has_leader, seed)

@@ -28,7 +28,7 @@ schism_tells=$4 sh -c "$3"
 "#;
 /// A script that checks whether the maintenance had an effect. Its arguments are `MARK QUERY`, as for `APPLY`. The script runs
 /// `QUERY` again, and compares the output with the output that `APPLY` saved.
-const LOOK: &str = r#"
+const PROBE_SCRIPT: &str = r#"
 note=/run/schism/maintenance/$1
 now=$(sh -c "$2") || exit 1
 if [ -e "$note" ] && [ "$now" != "$(cat "$note")" ]; then echo done; else echo "not done: $now"; fi
@@ -149,7 +149,7 @@ impl Maintenance {
             let script = |script: &str, words: &[&str]| {
                 Command::script(script, [&[mark.as_str()], words].concat()).root()
             };
-            let probe = script(LOOK, &[&look]).idempotent();
+            let probe = script(PROBE_SCRIPT, &[&look]).idempotent();
             names.push(chore.name.clone());
             words.push(format!(
                 "{} {node}{}",

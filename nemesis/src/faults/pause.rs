@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     choice,
-    process::{self, Deed},
+    process::{self, ProcessAction},
 };
 use crate::{
     Case, Kind,
@@ -27,7 +27,7 @@ pub struct Pause {
     pub at: Vec<Aim>,
 }
 
-const DEED: Deed = Deed {
+const ACTION: ProcessAction = ProcessAction {
     kind: Kind::Pause,
     words: "SIGSTOP",
     apply: |processes, node| processes.pause(node),
@@ -49,7 +49,7 @@ impl Fault for Pause {
     }
     choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
-        process::plan(&DEED, &self.at, view, seed)
+        process::plan(&ACTION, &self.at, view, seed)
     }
     fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
         process::wants_leader(&self.at, has_leader, seed)

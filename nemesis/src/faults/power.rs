@@ -23,7 +23,7 @@ use super::{
 use crate::{
     Case, Kind,
     at::{Aim, Place, one_or_many},
-    plan::{About, Action, Ask, Expect, Fault, IN_VAIN, Plan, Probe, Skip, View},
+    plan::{About, Action, Ask, Expect, Fault, NO_EFFECT, Plan, Probe, Skip, View},
 };
 
 /// The beginning of all scripts. `$1` is the name of the fault on the node. The note has the ID of the boot in which the fault began.
@@ -41,7 +41,7 @@ setsid /bin/sh -c 'sleep 0.3; (eval "$1") >"$0.said" 2>&1 || echo "exit status $
 "#;
 /// Checks whether the node has booted again and the process of the system under test is gone. The command `$2` prints the state of that
 /// process. Exits with `$3` if the power will not fail.
-const LOOK: &str = r#"
+const PROBE_SCRIPT: &str = r#"
 state=$(sh -c "$2") || exit 1
 if [ ! -e "$note" ]; then echo "$state"
 elif [ "$boot" != "$(cat "$note")" ]; then [ "$state" = gone ] && echo "booted again" || echo "$state, booted again"
@@ -66,7 +66,7 @@ exit $status
 "#;
 /// The file with an ID that changes at every boot of a kernel.
 const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
-/// The time limit of the undo in the ledger. A run allows the time in [`control::Cluster::boots_within`] instead.
+/// The time limit of the undo in the undo log. A run allows the time in [`control::Cluster::boots_within`] instead.
 const BOOT: Duration = Duration::from_secs(120);
 
 /// A fault that cuts the power of nodes.
@@ -139,7 +139,7 @@ impl Fault for Power {
             let script = |script: &str, words: &[&str]| {
                 Command::script(&format!("{NOTE}{script}"), [&[&*mark], words].concat()).root()
             };
-            let (ended, in_vain) = (control::ENDED_AT_ONCE.to_string(), IN_VAIN.to_string());
+            let (ended, no_effect) = (control::ENDED_AT_ONCE.to_string(), NO_EFFECT.to_string());
             Ok(Action {
                 node: node.name.clone(),
                 apply: script(APPLY, &[&off]),
@@ -149,7 +149,7 @@ impl Fault for Power {
                 probe: Probe {
                     ask: Ask::On {
                         node: node.name.clone(),
-                        command: script(LOOK, &[&line(&state)?, &in_vain]).idempotent(),
+                        command: script(PROBE_SCRIPT, &[&line(&state)?, &no_effect]).idempotent(),
                     },
                     ..process::state(processes, node, Expect::Prints("booted again".into()))
                 },

@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// An action on processes.
-pub(super) struct Deed {
+pub(super) struct ProcessAction {
     pub(super) kind: Kind,
     /// The action as it is shown to people: `kill -9`.
     pub(super) words: &'static str,
@@ -38,14 +38,14 @@ pub(super) fn wants_leader(at: &[Aim], has_leader: bool, seed: u64) -> bool {
     choice::draw(at, defaults(has_leader), &mut rng) == Aim::Leader
 }
 
-pub(super) fn plan(deed: &Deed, at: &[Aim], view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
+pub(super) fn plan(process_action: &ProcessAction, at: &[Aim], view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
     let processes = controlled(view)?;
-    let plan = each(deed.kind, deed.words, at, view, seed, |node| {
+    let plan = each(process_action.kind, process_action.words, at, view, seed, |node| {
         Ok(Action {
             node: node.name.clone(),
-            apply: (deed.apply)(processes, node),
-            undo: (deed.undo)(processes, node),
-            probe: state(processes, node, Expect::Prints(deed.state.into())),
+            apply: (process_action.apply)(processes, node),
+            undo: (process_action.undo)(processes, node),
+            probe: state(processes, node, Expect::Prints(process_action.state.into())),
         })
     })?;
     silent(plan, view)

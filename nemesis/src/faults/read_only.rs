@@ -24,7 +24,7 @@ const UNDO: &str = concat!(
     include_str!("read_only/mounts.sh"),
     include_str!("read_only/undo.sh")
 );
-const LOOK: &str = concat!(
+const PROBE_SCRIPT: &str = concat!(
     include_str!("read_only/mounts.sh"),
     include_str!("read_only/look.sh")
 );
@@ -75,7 +75,7 @@ impl Fault for ReadOnly {
                 .into();
             probes.push(effect(
                 node,
-                script(LOOK, directories).idempotent(),
+                script(PROBE_SCRIPT, directories).idempotent(),
                 during,
                 after,
             ));

@@ -34,7 +34,7 @@ mkdir -p "$dir" && echo "$before" >"$dir/$1"
 "#;
 /// Prints `restarted` if the process is running and its process ID differs from the recorded one. If no ID is recorded, prints
 /// the state of the process. Arguments: `MARK PID_FILE STATE`. `STATE` is the shell command that prints this state.
-const LOOK: &str = r#"
+const PROBE_SCRIPT: &str = r#"
 dir=/run/schism/restarts
 state=$(sh -c "$3") || exit 1
 [ -e "$dir/$1" ] || { echo "$state"; exit 0; }
@@ -169,7 +169,7 @@ impl Restart {
         let probe = Probe {
             ask: Ask::On {
                 node: node.name.clone(),
-                command: script(LOOK, vec![pid_file, state_line]).idempotent(),
+                command: script(PROBE_SCRIPT, vec![pid_file, state_line]).idempotent(),
             },
             ..process::state(processes, node, Expect::Prints("restarted".into()))
         };

@@ -30,7 +30,7 @@ pub(super) fn defaults(size: usize, has_leader: bool) -> &'static [Shape] {
 }
 
 /// A shape with nodes assigned to it.
-pub(super) struct Drawn<'a> {
+pub(super) struct AssignedShape<'a> {
     /// All nodes, ordered by their side of the partition. If the shape isolates some nodes, these come first.
     pub(super) order: Vec<&'a Node>,
     /// The number of isolated nodes.
@@ -49,7 +49,7 @@ pub(super) fn drawn<'a>(
     view: &View<'a>,
     rng: &mut Pcg64,
     notes: &mut Vec<String>,
-) -> Result<Drawn<'a>, Skip> {
+) -> Result<AssignedShape<'a>, Skip> {
     if let Shape::Nodes(names) = shape
         && let (near, Some(far)) = grouped::ends(names)
     {
@@ -189,7 +189,7 @@ pub(super) fn drawn<'a>(
             part(&order[..isolated]),
         ),
     };
-    Ok(Drawn {
+    Ok(AssignedShape {
         order,
         isolated,
         links,
@@ -200,7 +200,7 @@ pub(super) fn drawn<'a>(
 }
 
 /// Cuts only the links between two sets of nodes.
-fn between<'a>(view: &View<'a>, near: Vec<String>, far: &[String]) -> Result<Drawn<'a>, Skip> {
+fn between<'a>(view: &View<'a>, near: Vec<String>, far: &[String]) -> Result<AssignedShape<'a>, Skip> {
     let mut order = Vec::from_iter(view.nodes);
     order.sort_by_key(|it| !near.contains(&it.name));
     let crosses =
@@ -215,7 +215,7 @@ fn between<'a>(view: &View<'a>, near: Vec<String>, far: &[String]) -> Result<Dra
             .map(String::as_str),
     );
     let what = format!("between {{{}}} and {{{}}}", near.join(" "), far.join(" "));
-    Ok(Drawn {
+    Ok(AssignedShape {
         order,
         isolated: near.len(),
         links,
@@ -226,7 +226,7 @@ fn between<'a>(view: &View<'a>, near: Vec<String>, far: &[String]) -> Result<Dra
 }
 
 /// Returns the names of the nodes in `group`, in the cluster's order. `group` holds indices into `drawn.order`.
-pub(super) fn in_order(view: &View<'_>, drawn: &Drawn<'_>, group: &[usize]) -> Vec<String> {
+pub(super) fn in_order(view: &View<'_>, drawn: &AssignedShape<'_>, group: &[usize]) -> Vec<String> {
     view.names()
         .into_iter()
         .filter(|name| group.iter().any(|i| drawn.order[*i].name == *name))

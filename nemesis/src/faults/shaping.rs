@@ -65,16 +65,16 @@ pub(super) fn shape(
         }
         let helper = view.helper(node)?;
         let own_seed = seed.wrapping_add(at as u64);
-        let deed = shaper.deed((means, layer), &fault, (node, helper), own_seed, &peers);
+        let commands = shaper.shaping_commands((means, layer), &fault, (node, helper), own_seed, &peers);
         plan.actions.push(Action {
             node: node.name.clone(),
-            apply: deed.apply,
-            undo: deed.undo,
+            apply: commands.apply,
+            undo: commands.undo,
             probe: Probe {
                 role: Role::Rules,
                 ask: Ask::On {
                     node: node.name.clone(),
-                    command: deed.state,
+                    command: commands.state,
                 },
                 during: Expect::Prints("in force".into()),
                 after: Expect::Prints("gone".into()),

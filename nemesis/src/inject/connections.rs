@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use control::{Node, Sockets};
 use parking_lot::Mutex;
 
-use super::{Injector, verify::Seen};
+use super::{Injector, verify::ProbeResults};
 use crate::{
     net::traffic::{Endpoints, NodeSockets, Traffic},
     plan::Plan,
@@ -22,10 +22,10 @@ impl Injector {
 
     /// Checks that the servers' traffic does not go around the links that a plan cuts or shapes. Returns `None` if it has no such
     /// links, or if they have no addresses.
-    pub(super) fn meets_traffic(&self, plan: &Plan) -> Option<Seen> {
+    pub(super) fn meets_traffic(&self, plan: &Plan) -> Option<ProbeResults> {
         let links = [&plan.cuts[..], &plan.shaped].concat();
         let met = (!links.is_empty()).then(|| self.traffic_on(&links))??;
-        Some(Seen {
+        Some(ProbeResults {
             ok: met.is_ok(),
             measured: Vec::new(),
             detail: match met {
@@ -45,7 +45,7 @@ impl Injector {
         let was_busy = self.registry.lock().busy();
         let read = (self.cluster).on_each(nodes, |_, remote| Sockets::of(remote, &*self.system));
         let is_busy = self.registry.lock().busy();
-        let mut stations = Vec::new();
+        let mut node_sockets = Vec::new();
         for (node, sockets) in nodes.iter().zip(read) {
             // A container that another fault has killed has no network, and a host without power does not answer.
             let is_down = was_busy.contains_key(&node.name) || is_busy.contains_key(&node.name);
@@ -59,7 +59,7 @@ impl Injector {
                 self.cluster.remote(&node.name),
                 self.system.client_port(node),
             );
-            stations.push(NodeSockets {
+            node_sockets.push(NodeSockets {
                 name: node.name.clone(),
                 addresses: self.addresses(node),
                 client_port: remote.container().map_or(port, |it| it.inside(port)),
@@ -68,7 +68,7 @@ impl Injector {
         }
         let clients = self.cluster.control_addresses.iter();
         let scene = Endpoints {
-            stations: &stations,
+            node_sockets: &node_sockets,
             clients: &Vec::from_iter(clients.filter_map(|it| it.parse().ok())),
         };
         let mut known = self.wires.lock();

@@ -12,9 +12,9 @@ use history::fault::{Facts, NodeOutput};
 use crate::plan::{Action, Ask, Probe, Role};
 
 /// The beginning of a line with which a node names a moment whose effect a power failure took.
-const TOOK: &str = "schism took: ";
+const LOST_PREFIX: &str = "schism took: ";
 /// The pause before an undo is tried again.
-const AGAIN: Duration = Duration::from_millis(250);
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
 /// How often a process is started if it ends at once. A single failure may come from a port or a lock that is not yet free.
 const STARTS: u32 = 4;
 /// The minimum timeout of an undo. An undo gets this much time even if it starts just before the deadline for healing.
@@ -55,7 +55,7 @@ pub(super) fn apply(
             };
             took.extend(
                 text.lines()
-                    .filter_map(|it| it.strip_prefix(TOOK))
+                    .filter_map(|it| it.strip_prefix(LOST_PREFIX))
                     .map(str::to_owned),
             );
             told.extend(lines.take(LINES).map(line));
@@ -106,7 +106,7 @@ fn with_reason(mut output: Output) -> Output {
 /// Runs a command on a node, and retries until it succeeds or the deadline passes. Always tries at least once. Returns false if the
 /// command ends by starting a process, and this process keeps ending at once. That is a failure of the system under test, and the
 /// rest of the command is done.
-pub(super) fn insist(
+pub(super) fn run_with_retries(
     cluster: &Cluster,
     node: &str,
     command: &Command,
@@ -129,7 +129,7 @@ pub(super) fn insist(
             }
         );
         starts += u32::from(ended);
-        let late = Instant::now() + AGAIN >= until;
+        let late = Instant::now() + RETRY_PAUSE >= until;
         if ended && (late || starts == STARTS) {
             return Ok(false);
         }
@@ -139,7 +139,7 @@ pub(super) fn insist(
         if ended {
             before_next_start();
         }
-        std::thread::sleep(AGAIN * starts.max(1));
+        std::thread::sleep(RETRY_PAUSE * starts.max(1));
     }
 }
 

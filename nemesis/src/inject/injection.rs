@@ -69,9 +69,9 @@ impl Injector {
             can_wait,
         } = *request;
         let began = (self.clock)();
-        let sprung = self.sprung(fault, spec);
-        let aimed = sprung.as_ref().map_or(spec, |(_, aimed)| aimed);
-        let when = sprung.as_ref().map(|(trap, _)| trap.words());
+        let fired = self.fired(fault, spec);
+        let aimed = fired.as_ref().map_or(spec, |(_, aimed)| aimed);
+        let when = fired.as_ref().map(|(trap, _)| trap.words());
         let (plan, among, mut facts) = match self.decide(fault, aimed, seed, (before, when)) {
             Ok(decided) => decided,
             Err(Declined::ForNow(why)) if can_wait => {
@@ -84,13 +84,13 @@ impl Injector {
         };
         self.attempts
             .amend(fault, |it| it.chores.clone_from(&facts.chores));
-        facts.moment = sprung.as_ref().and_then(|(trap, _)| trap.moment());
-        let order = match sprung {
+        facts.moment = fired.as_ref().and_then(|(trap, _)| trap.moment());
+        let order = match fired {
             Some((trap, _)) => NemesisOp::At {
                 fault,
                 spec: spec.clone(),
                 seed,
-                ambush: Box::new(trap.ambush),
+                triggered: Box::new(trap.triggered),
                 armed: trap.armed,
             },
             None => NemesisOp::Repeat {
@@ -134,21 +134,21 @@ impl Injector {
         Ok(())
     }
 
-    /// Writes every undo to the ledger and gives it to the node's timer. If this fails, nothing was applied and no undo is
+    /// Writes every undo to the undo log and gives it to the node's timer. If this fails, nothing was applied and no undo is
     /// pending.
     fn secure(&self, fault: FaultId, order: &NemesisOp, plan: &Plan) -> Result<(), String> {
-        let known = self.ledger.timers();
+        let known = self.undo_log.timers();
         for action in &plan.actions {
             if let Some(stop) = self.deadman.stop_command(&action.node, &action.undo) {
                 let timer = (action.node.clone(), stop);
                 if !known.contains(&timer) {
-                    self.ledger
+                    self.undo_log
                         .timer(&timer.0, &timer.1)
                         .map_err(|e| e.to_string())?;
                 }
             }
         }
-        self.ledger
+        self.undo_log
             .planned(fault, order, plan)
             .map_err(|e| e.to_string())?;
         let errors: Vec<String> =

@@ -1,4 +1,4 @@
-//! Heals all faults that a run has left behind because schism died. Each run keeps a ledger, which is a journal of the commands
+//! Heals all faults that a run has left behind because schism died. Each run keeps an undo log, which is a journal of the commands
 //! that undo its faults. These commands are called undos. This module runs the pending undos, newest first.
 //!
 //! Each node also has a dead-man's timer, which runs the same undos if schism dies, so the faults may already be healed. Running an
@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{Kind, PendingUndo, UndoLog, plan::Plan, undo_log::UndoLogError, upload};
 
-/// The result of healing from a ledger.
+/// The result of healing from an undo log.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct HealReport {
     /// The undos that are now complete.
@@ -60,17 +60,17 @@ pub struct Left {
     pub why: String,
 }
 
-/// Runs the undos that are pending in the ledger at this path. All nodes of this cluster are handled at the same time, each for
-/// at most `within`. Failed undos stay in the ledger.
+/// Runs the undos that are pending in the undo log at this path. All nodes of this cluster are handled at the same time, each for
+/// at most `within`. Failed undos stay in the undo log.
 pub fn heal_ledger(
     path: &Path,
     cluster: &Cluster,
     within: Duration,
 ) -> Result<HealReport, UndoLogError> {
-    let ledger = UndoLog::open(path)?;
+    let undo_log = UndoLog::open(path)?;
     let until = Instant::now() + within + cluster.slack();
     let mut by_node: BTreeMap<String, Vec<PendingUndo>> = BTreeMap::new();
-    for owed in ledger.outstanding() {
+    for owed in undo_log.outstanding() {
         by_node
             .entry(owed.action.node.clone())
             .or_default()
@@ -78,7 +78,7 @@ pub fn heal_ledger(
     }
     let nodes: Vec<(String, Vec<PendingUndo>)> = by_node.into_iter().collect();
     let known = |node: &str| cluster.nodes().iter().any(|n| n.name == node);
-    let programs = ledger.programs();
+    let programs = undo_log.programs();
     let done = executor::at_once(&nodes, |(node, owed)| {
         let mut report = HealReport::default();
         if let Some(path) = programs.get(node).filter(|_| known(node)) {
@@ -95,7 +95,7 @@ pub fn heal_ledger(
             let (what, node) = (owed.what.clone(), node.clone());
             match outcome {
                 Ok((already, verified)) => {
-                    ledger.undone(fault, &node)?;
+                    undo_log.undone(fault, &node)?;
                     report.settled.push(Settled {
                         fault,
                         kind,
@@ -126,7 +126,7 @@ pub fn heal_ledger(
     // Run each node's cleanup commands in the recorded order. A command that unmounts a file system needs the node's copy of
     // schism, so the command that deletes this copy was recorded last.
     let mut timers: BTreeMap<String, Vec<control::Command>> = BTreeMap::new();
-    for (node, stop) in ledger.timers() {
+    for (node, stop) in undo_log.timers() {
         if known(&node) && !owing.contains(node.as_str()) {
             timers.entry(node).or_default().push(stop);
         }
@@ -152,6 +152,6 @@ fn settle(cluster: &Cluster, owed: &PendingUndo, until: Instant) -> Result<(bool
         |within| verify::verify(cluster, &plan, Phase::After, within, &|_| false, &|| false).ok;
     let already = mended(Duration::ZERO);
     // If the process does not stay up, the fault is undone all the same. The probes then show that the node is not as it was.
-    executor::insist(cluster, &owed.action.node, &owed.action.undo, until, &|| ())?;
+    executor::run_with_retries(cluster, &owed.action.node, &owed.action.undo, until, &|| ())?;
     Ok((already, mended(Duration::from_secs(5) + cluster.slack())))
 }

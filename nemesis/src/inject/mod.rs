@@ -1,11 +1,11 @@
 //! Carries out the orders to inject and heal faults. Every change that a fault makes to a node goes through this module, which
 //! uses the same steps for every fault:
 //!
-//! 1. *plan*: choose the commands that apply and undo the fault. Write the undo commands to the ledger (a journal on disk).
+//! 1. *plan*: choose the commands that apply and undo the fault. Write the undo commands to the undo log (a journal on disk).
 //!    Also give them to a timer on each node, which runs them if schism dies;
 //! 2. *inject*: apply the fault on all nodes at once; if that fails anywhere, undo everything;
 //! 3. *verify*: probe until the fault is seen to take effect, or report that no effect was seen;
-//! 4. *heal*: undo on all nodes at once, and repeat this if necessary; failed undos stay in the ledger;
+//! 4. *heal*: undo on all nodes at once, and repeat this if necessary; failed undos stay in the undo log;
 //! 5. *heal-verify*: probe until the effect is seen to be gone.
 //!
 //! Each order runs on the thread of its caller, so several orders can run at the same time. No lock is held while a command runs
@@ -22,7 +22,7 @@ mod process_monitor;
 mod registry;
 mod traps;
 mod verify;
-mod watch;
+mod await_event;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -46,8 +46,8 @@ pub use process_monitor::{ExitContext, OnProcessEvent, ProcessEvent, ProcessExit
 use registry::Registry;
 pub(crate) use traps::Positions;
 use traps::Traps;
-use verify::{Phase, Seen};
-pub use watch::CallsSoFar;
+use verify::{Phase, ProbeResults};
+pub use await_event::CallsSoFar;
 
 use crate::{
     Capabilities, DeadMan, Kind, NemesisOp, NemesisResult, PendingUndo, UndoLog,
@@ -92,7 +92,7 @@ pub struct Injector {
     cluster: Cluster,
     system: Arc<dyn System>,
     capabilities: Capabilities,
-    ledger: UndoLog,
+    undo_log: UndoLog,
     deadman: DeadMan,
     clock: Clock,
     on_step: OnStep,
@@ -135,7 +135,7 @@ impl Injector {
         cluster: Cluster,
         system: Arc<dyn System>,
         capabilities: Capabilities,
-        ledger: UndoLog,
+        undo_log: UndoLog,
         deadman: DeadMan,
         clock: Clock,
         on_step: OnStep,
@@ -146,7 +146,7 @@ impl Injector {
             cluster,
             system,
             capabilities,
-            ledger,
+            undo_log,
             deadman,
             clock,
             on_step,
@@ -194,10 +194,10 @@ impl Injector {
         self
     }
 
-    /// Says whether residents run the commands of episodes, in a lab that ends with the run. The ledger then stays in memory, and since a resident
+    /// Says whether residents run the commands of episodes, in a lab that ends with the run. The undo log then stays in memory, and since a resident
     /// sees each process of a server stop or end, no probe looks at its port.
     pub fn with_residents(mut self, has: bool) -> Self {
-        (self.has_residents, self.ledger.is_kept) = (has, !has);
+        (self.has_residents, self.undo_log.is_kept) = (has, !has);
         self
     }
 
@@ -227,10 +227,10 @@ impl Injector {
         }
     }
 
-    /// Records in the ledger which files were copied to the nodes, so that `schism heal` can remove them if the run dies. Call
+    /// Records in the undo log which files were copied to the nodes, so that `schism heal` can remove them if the run dies. Call
     /// this before the first order.
     pub fn note_uploads(&self) -> Result<(), crate::UndoLogError> {
-        self.capabilities.uploads.note(&self.ledger, &self.deadman)
+        self.capabilities.uploads.note(&self.undo_log, &self.deadman)
     }
 
     /// Carries out an order, and returns after its last step. `Fail` means that no node was changed. `Info` means that the fault,
@@ -269,7 +269,7 @@ impl Injector {
     }
 
     /// Refuses new faults from now on, heals all faults in force, and stops the undo timers on the nodes. Returns the faults that
-    /// could not be healed in time. Their undo commands stay in the ledger, and the timers of the affected nodes keep running.
+    /// could not be healed in time. Their undo commands stay in the undo log, and the timers of the affected nodes keep running.
     ///
     /// The call may exceed the time limit `within`. The check that the effects are gone can take another [`Limits::heal_verify`].
     /// Also, each undo command has its own time limit. If that limit is longer than the default of `Limits::heal`, the command may
@@ -318,7 +318,7 @@ impl Injector {
 
     /// Returns the pending undos, newest fault first.
     pub fn outstanding(&self) -> Vec<PendingUndo> {
-        self.ledger.outstanding()
+        self.undo_log.outstanding()
     }
 
     /// Heals the network links that an earlier run cut and did not heal. Does nothing if links cannot be cut in this cluster.
@@ -343,7 +343,7 @@ impl Injector {
     }
 
     /// Returns the nodes, and the system on them.
-    pub(crate) fn subject(&self) -> (&Cluster, &Arc<dyn System>) {
+    pub(crate) fn cluster_and_system(&self) -> (&Cluster, &Arc<dyn System>) {
         (&self.cluster, &self.system)
     }
 
@@ -359,8 +359,8 @@ impl Injector {
     /// Records that a node has no pending undo for a fault.
     fn settled(&self, fault: FaultId, action: &Action) {
         self.deadman.disarm(&action.node, fault, &action.undo);
-        // If the ledger cannot be written, `schism heal` will run the undo again, which does no harm.
-        let _ = self.ledger.undone(fault, &action.node);
+        // If the undo log cannot be written, `schism heal` will run the undo again, which does no harm.
+        let _ = self.undo_log.undone(fault, &action.node);
     }
 
     fn heal(&self, fault: FaultId, until: Instant) -> Outcome<NemesisResult> {
@@ -404,7 +404,7 @@ impl Injector {
         };
         let undone = executor::at_once(&plan.actions, |action| {
             let undo = self.undo_of(plan, action)?;
-            let undone = self.insist(&action.node, &undo, patience(action));
+            let undone = self.run_with_retries(&action.node, &undo, patience(action));
             undone.inspect(|_| self.settled(fault, action))
         });
         let (mut errors, mut down) = (Vec::new(), Vec::new());
@@ -414,7 +414,7 @@ impl Injector {
                 Ok(false) => down.push(action.node.as_str()),
                 Err(why) => errors.push(format!(
                     "{why}; its undo stays in {}",
-                    self.ledger.path().display()
+                    self.undo_log.path().display()
                 )),
             }
         }
@@ -461,7 +461,7 @@ impl Injector {
         }
     }
 
-    /// Returns the undo of an action while the run goes on. Unlike the undo in the ledger, it brings back the run's filesystems.
+    /// Returns the undo of an action while the run goes on. Unlike the undo in the undo log, it brings back the run's filesystems.
     fn undo_of(&self, plan: &Plan, action: &Action) -> Result<Command, String> {
         match self.mounts.get(&action.node) {
             Some(mounts) if plan.kind == Kind::Power => {
@@ -472,14 +472,14 @@ impl Injector {
         }
     }
 
-    fn look(&self, fault: FaultId, plan: &Plan, phase: Phase, within: Duration) -> Seen {
+    fn look(&self, fault: FaultId, plan: &Plan, phase: Phase, within: Duration) -> ProbeResults {
         let began = (self.clock)();
-        let moot = |probe: &crate::Probe| {
+        let is_inconclusive = |probe: &crate::Probe| {
             let node = match &probe.ask {
                 Ask::On { node, .. } => Some(node.as_str()),
                 Ask::Connect { .. } => None,
             };
-            self.registry.moot(fault, plan, probe, node)
+            self.registry.is_inconclusive(fault, plan, probe, node)
         };
         // When the run is ending, do not wait for proof that a fault takes effect. A process that another fault has hit may never
         // show its chore.
@@ -491,7 +491,7 @@ impl Injector {
         let seen = std::thread::scope(|scope| {
             let traffic =
                 (phase == Phase::During).then(|| scope.spawn(|| self.meets_traffic(plan)));
-            let probed = verify::verify(&self.cluster, plan, phase, within, &moot, &stop);
+            let probed = verify::verify(&self.cluster, plan, phase, within, &is_inconclusive, &stop);
             let traffic =
                 traffic.map(|it| it.join().unwrap_or_else(|e| std::panic::resume_unwind(e)));
             match traffic.flatten() {

@@ -16,7 +16,7 @@ use super::{Injector, executor};
 use crate::{Allowance, Kind, plan::Plan};
 
 /// The time limit for one question to a node. A node that does not answer may have no power; it is asked again later.
-const ANSWER: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What the injector reports about the processes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -77,11 +77,11 @@ pub(super) struct ProcessMonitor {
     /// Without a listener, no process is looked at.
     listener: Option<OnProcessEvent>,
     on_retry: Option<OnRetry>,
-    nodes: Mutex<BTreeMap<String, Known>>,
+    nodes: Mutex<BTreeMap<String, ProcessRecord>>,
 }
 
 #[derive(Default)]
-struct Known {
+struct ProcessRecord {
     /// The faults that may have ended the process.
     held_by: Vec<FaultId>,
     /// Counts how often a fault has taken or released the process. An answer from before such a change means nothing.
@@ -95,17 +95,17 @@ struct Known {
 }
 
 impl ProcessMonitor {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Known>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, ProcessRecord>> {
         self.nodes.lock()
     }
 
-    fn with<T>(&self, node: &str, work: impl FnOnce(&mut Known) -> T) -> T {
+    fn with<T>(&self, node: &str, work: impl FnOnce(&mut ProcessRecord) -> T) -> T {
         work(self.lock().entry(node.to_owned()).or_default())
     }
 
-    pub(super) fn tell(&self, sighting: ProcessEvent) {
+    pub(super) fn tell(&self, process_event: ProcessEvent) {
         if let Some(listener) = &self.listener {
-            listener(sighting);
+            listener(process_event);
         }
     }
 
@@ -153,15 +153,15 @@ impl Injector {
         self.process_monitor.tell(ProcessEvent::Exit(exit));
     }
 
-    /// Runs a command that may start the process of a node. See [`executor::insist`].
-    pub(super) fn insist(
+    /// Runs a command that may start the process of a node. See [`executor::run_with_retries`].
+    pub(super) fn run_with_retries(
         &self,
         node: &str,
         command: &Command,
         until: Instant,
     ) -> Result<bool, String> {
         let began = (self.clock)();
-        executor::insist(&self.cluster, node, command, until, &|| {
+        executor::run_with_retries(&self.cluster, node, command, until, &|| {
             let exit = self.end_at_start(node, began);
             self.retries_after(exit);
         })
@@ -201,7 +201,7 @@ impl Injector {
         let Some(processes) = watched.and(self.system.processes()) else {
             return ProcessState::Unseen;
         };
-        let free = |known: &mut Known| known.held_by.is_empty().then_some(known.changes);
+        let free = |known: &mut ProcessRecord| known.held_by.is_empty().then_some(known.changes);
         let Some(changes) = self.process_monitor.with(&node.name, free) else {
             return ProcessState::Unseen;
         };
@@ -270,7 +270,7 @@ impl Injector {
         };
         let (start, began) = (processes.start(node), (self.clock)());
         let until = Instant::now() + start.deadline;
-        let stays = self.insist(&node.name, &start, until)?;
+        let stays = self.run_with_retries(&node.name, &start, until)?;
         self.process_monitor.with(&node.name, |known| {
             known.changes += 1;
             (known.reported, known.alive) = (false, began);
@@ -341,7 +341,7 @@ impl Injector {
 
     /// Returns what a command prints on a node. Returns `None` if there is no command, or no answer.
     fn ask(&self, node: &Node, command: Option<Command>) -> Option<String> {
-        let command = executor::bounded(&command?, ANSWER);
+        let command = executor::bounded(&command?, REQUEST_TIMEOUT);
         let said = self.cluster.remote(&node.name).run(&command).ok()?;
         Some(said.text().trim().to_owned())
     }

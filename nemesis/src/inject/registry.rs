@@ -18,12 +18,12 @@ use crate::{
 /// The faults in force.
 #[derive(Default)]
 pub(super) struct Registry {
-    state: Mutex<State>,
+    state: Mutex<FaultTable>,
     changed: Condvar,
 }
 
 #[derive(Default)]
-pub(super) struct State {
+pub(super) struct FaultTable {
     active: BTreeMap<FaultId, Active>,
     closed: bool,
 }
@@ -38,7 +38,7 @@ struct Active {
     worked_on: bool,
 }
 
-impl State {
+impl FaultTable {
     /// Returns a map from each node whose process is affected (killed or paused, for example) to the responsible fault.
     pub(super) fn busy(&self) -> BTreeMap<String, FaultId> {
         self.active
@@ -133,7 +133,7 @@ impl State {
 }
 
 impl Registry {
-    pub(super) fn lock(&self) -> MutexGuard<'_, State> {
+    pub(super) fn lock(&self) -> MutexGuard<'_, FaultTable> {
         self.state.lock()
     }
 
@@ -188,7 +188,7 @@ impl Registry {
     }
 
     /// Returns whether a probe of this fault proves nothing now, because other faults could explain its answer.
-    pub(super) fn moot(
+    pub(super) fn is_inconclusive(
         &self,
         fault: FaultId,
         plan: &Plan,

@@ -1,5 +1,5 @@
-//! Makes a fault wait for a moment. A *trap* is set on the nodes, and `schism node moments` reports when it has sprung. A trap on
-//! a file operation stops the node's disk just before that operation. Then the ordinary fault takes over, with its ledger and its
+//! Makes a fault wait for a moment. A *trap* is set on the nodes, and `schism node moments` reports when it has fired. A trap on
+//! a file operation stops the node's disk just before that operation. Then the ordinary fault takes over, with its undo log and its
 //! probes, and the trap is removed once the fault is applied.
 //!
 //! A trap needs no undo of its own. It kills nothing, lets go of the disk after some seconds, and ends with its filesystem.
@@ -24,9 +24,9 @@ use crate::{
 };
 
 /// The time limit for a request that does not wait.
-const ANSWER: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a fault waits for another fault to leave the node on which its moment has come.
-const TURN: Duration = Duration::from_secs(4);
+const BUSY_NODE_TIMEOUT: Duration = Duration::from_secs(4);
 /// The time that the other nodes get to reach the same moment, if the fault hits several nodes.
 const OTHERS: Duration = Duration::from_millis(150);
 
@@ -35,7 +35,7 @@ pub(crate) type Positions = Value;
 
 /// The traps that are set, by the fault that waits for each.
 pub(super) struct Traps {
-    sight: WatchedMoments,
+    watched: WatchedMoments,
     is_log: fn(&str) -> bool,
     set: Mutex<BTreeMap<FaultId, Trap>>,
     /// The threads whose answers may no longer be awaited.
@@ -44,7 +44,7 @@ pub(super) struct Traps {
 
 #[derive(Clone)]
 pub(crate) struct Trap {
-    pub(super) ambush: TriggeredFault,
+    pub(super) triggered: TriggeredFault,
     /// The time at which the fault began to wait.
     pub(super) armed: Nanos,
     /// The watched nodes, each with the ends of its logs at that time.
@@ -65,7 +65,7 @@ pub(crate) struct Survey {
 impl Default for Traps {
     fn default() -> Self {
         Self {
-            sight: WatchedMoments::default(),
+            watched: WatchedMoments::default(),
             is_log: |_| true,
             set: Mutex::default(),
             threads: Mutex::default(),
@@ -92,13 +92,13 @@ impl Traps {
 impl Trap {
     /// Returns the moment, if it has come.
     pub(super) fn moment(&self) -> Option<String> {
-        (!self.is_overdue).then(|| self.ambush.cue.moment())
+        (!self.is_overdue).then(|| self.triggered.cue.moment())
     }
 
     /// Returns the words that say when a fault struck.
     pub(super) fn words(&self) -> String {
-        let (cue, there) = (&self.ambush.cue, self.there.as_deref().unwrap_or_default());
-        let when = match (self.ambush.hold, cue.alone) {
+        let (cue, there) = (&self.triggered.cue, self.there.as_deref().unwrap_or_default());
+        let when = match (self.triggered.hold, cue.alone) {
             _ if self.is_overdue => "after waiting in vain for",
             (true, true) => "during a slow",
             (true, false) => "just before",
@@ -112,10 +112,10 @@ impl Injector {
     /// Makes the injector watch moments from now on. `is_log` tells the logs from the other files that a system keeps.
     pub fn seeing(
         mut self,
-        sight: WatchedMoments,
+        watched: WatchedMoments,
         is_log: fn(&str) -> bool,
     ) -> Result<Self, control::Error> {
-        (self.traps.sight, self.traps.is_log) = (sight, is_log);
+        (self.traps.watched, self.traps.is_log) = (watched, is_log);
         self.cluster.on_all(self.cluster.nodes(), |node, remote| {
             let mut requests = self.to_see(node).into_iter();
             requests.try_for_each(|request| remote.run(&request).map(drop))
@@ -125,7 +125,7 @@ impl Injector {
 
     /// Returns the commands that make a node's newly mounted filesystems record what the run needs.
     pub(super) fn to_see(&self, node: &Node) -> Vec<Command> {
-        let WatchedMoments { files, names, .. } = self.traps.sight;
+        let WatchedMoments { files, names, .. } = self.traps.watched;
         let pid_file = self.system.processes().and_then(|p| p.pid_file(node));
         // A filesystem that read a file of its own would wait for itself.
         let is_inside = |file: &String| {
@@ -144,7 +144,7 @@ impl Injector {
 
     /// Returns whether file operations are watched, and whether log lines are.
     pub(crate) fn sees(&self) -> (bool, bool) {
-        (self.traps.sight.files, self.traps.sight.logs)
+        (self.traps.watched.files, self.traps.watched.logs)
     }
 
     /// Returns how often each moment has come on the nodes that answer, since the last survey left their `logs`. Tells them that their
@@ -168,11 +168,11 @@ impl Injector {
     }
 
     fn survey_of(&self, node: &Node, dirs: &[String], from: Option<&Positions>) -> Option<Survey> {
-        if !self.traps.sight.files && !self.traps.sight.logs {
+        if !self.traps.watched.files && !self.traps.watched.logs {
             return None;
         }
         let logs = self.system.log_files(node).into_iter();
-        let logs = logs.filter(|log| self.traps.sight.logs && (self.traps.is_log)(log));
+        let logs = logs.filter(|log| self.traps.watched.logs && (self.traps.is_log)(log));
         let ends = Value::Object(logs.map(|log| (log, Value::Null)).collect());
         let said = self.put(
             node,
@@ -183,7 +183,7 @@ impl Injector {
     }
 
     /// Sets the trap of a fault, unless it is set. A node that does not answer is not watched.
-    pub(crate) fn arm(&self, fault: FaultId, ambush: &TriggeredFault) {
+    pub(crate) fn arm(&self, fault: FaultId, triggered: &TriggeredFault) {
         let known = self
             .traps
             .lock()
@@ -192,7 +192,7 @@ impl Injector {
         let (armed, true) = known.unwrap_or(((self.clock)(), true)) else {
             return;
         };
-        let cue = &ambush.cue;
+        let cue = &triggered.cue;
         let meant = match cue.node.as_deref().map(Aim::read) {
             Some(Aim::Leader) => Some(self.leading()),
             Some(Aim::Nodes(names)) => {
@@ -226,7 +226,7 @@ impl Injector {
                         "file": file,
                         "nth": cue.nth.unwrap_or(1),
                         "starting": cue.phase.map(|phase| phase == Phase::Starting),
-                        "hold": ambush.hold,
+                        "hold": triggered.hold,
                         "alone": cue.alone,
                     });
                     self.put(
@@ -239,11 +239,11 @@ impl Injector {
             };
             Some(((*node).clone(), positions))
         });
-        let (ambush, nodes) = (ambush.clone(), set.into_iter().flatten().collect());
+        let (triggered, nodes) = (triggered.clone(), set.into_iter().flatten().collect());
         self.traps.lock().insert(
             fault,
             Trap {
-                ambush,
+                triggered,
                 armed,
                 nodes,
                 there: None,
@@ -252,9 +252,9 @@ impl Injector {
         );
     }
 
-    /// Waits at most about `within` for the trap of a fault to spring. Returns the node on which it has, once no other fault
+    /// Waits at most about `within` for the trap of a fault to fire. Returns the node on which it has, once no other fault
     /// affects the process there.
-    pub(crate) fn lurk(&self, fault: FaultId, within: Duration) -> Option<String> {
+    pub(crate) fn await_trigger(&self, fault: FaultId, within: Duration) -> Option<String> {
         let trap = self.traps.lock().get(&fault)?.clone();
         let until = Instant::now() + within;
         let Ok(there) = self.ask_all(fault, &trap, within).recv() else {
@@ -264,7 +264,7 @@ impl Injector {
         };
         let is_busy = || self.registry.lock().busy().contains_key(&there);
         if is_busy() {
-            let until = Instant::now() + TURN;
+            let until = Instant::now() + BUSY_NODE_TIMEOUT;
             while is_busy() && Instant::now() < until {
                 std::thread::sleep(Duration::from_millis(10));
             }
@@ -286,18 +286,18 @@ impl Injector {
     pub(super) fn await_moment(
         &self,
         fault: FaultId,
-        ambush: &TriggeredFault,
+        triggered: &TriggeredFault,
         look: Duration,
     ) -> Option<NemesisResult> {
-        self.arm(fault, ambush);
-        if let Some(there) = self.lurk(fault, look) {
+        self.arm(fault, triggered);
+        if let Some(there) = self.await_trigger(fault, look) {
             return Some(NemesisResult::Reached(there));
         }
         let waited = (self.clock)().since(self.traps.lock().get(&fault)?.armed);
-        if waited < ambush.cue.within?.0 {
+        if waited < triggered.cue.within?.0 {
             return None;
         }
-        if ambush.cue.anyway {
+        if triggered.cue.anyway {
             let busy = self.registry.lock().busy();
             let mut traps = self.traps.lock();
             let trap = traps.get_mut(&fault)?;
@@ -319,8 +319,8 @@ impl Injector {
     }
 
     fn give_up(&self, fault: FaultId) {
-        if let Some(Trap { ambush, armed, .. }) = self.disarm(fault) {
-            let plan = Plan::new(ambush.kind, format!("{} at {}", ambush.kind, ambush.cue));
+        if let Some(Trap { triggered, armed, .. }) = self.disarm(fault) {
+            let plan = Plan::new(triggered.kind, format!("{} at {}", triggered.kind, triggered.cue));
             self.not_injected(fault, &plan, armed, "not-reached", "not reached");
         }
     }
@@ -328,7 +328,7 @@ impl Injector {
     /// Removes the trap of a fault, if it has one. Whatever the trap holds goes on.
     pub(crate) fn disarm(&self, fault: FaultId) -> Option<Trap> {
         let trap = self.traps.lock().remove(&fault)?;
-        if trap.ambush.cue.file.is_some() {
+        if trap.triggered.cue.file.is_some() {
             executor::at_once(&trap.nodes, |(node, _)| {
                 for dir in self.directories(node) {
                     if let Some(clear) =
@@ -343,15 +343,15 @@ impl Injector {
         Some(trap)
     }
 
-    /// If the trap of a fault has sprung, returns it, and the fault with `there` replaced by the node. A majority includes the
+    /// If the trap of a fault has fired, returns it, and the fault with `there` replaced by the node. A majority includes the
     /// nodes that have reached the moment.
-    pub(super) fn sprung(&self, fault: FaultId, spec: &FaultSpec) -> Option<(Trap, FaultSpec)> {
+    pub(super) fn fired(&self, fault: FaultId, spec: &FaultSpec) -> Option<(Trap, FaultSpec)> {
         let trap = self.traps.lock().get(&fault)?.clone();
         let there = trap.there.clone()?;
         let mut spec = spec.moved(THERE, &there);
         let has = |aim: Aim| spec.aims().contains(&aim.write());
         let (majority, all) = (has(Aim::Majority), has(Aim::All));
-        if (majority || all) && trap.ambush.hold && trap.nodes.len() > 1 {
+        if (majority || all) && trap.triggered.hold && trap.nodes.len() > 1 {
             std::thread::sleep(OTHERS);
         }
         if majority {
@@ -377,7 +377,7 @@ impl Injector {
 
     /// Returns the nodes that a fault has struck, while it is in force.
     pub(crate) fn struck_by(&self, fault: FaultId) -> Vec<String> {
-        let Ok(Some(plan)) = self.registry.take(fault, Instant::now() + ANSWER) else {
+        let Ok(Some(plan)) = self.registry.take(fault, Instant::now() + REQUEST_TIMEOUT) else {
             return Vec::new();
         };
         self.registry.give_back(fault);
@@ -425,7 +425,7 @@ impl Injector {
     /// others, whose commands end by themselves.
     fn ask_all(&self, fault: FaultId, trap: &Trap, within: Duration) -> mpsc::Receiver<String> {
         let (sender, receiver) = mpsc::channel();
-        let (cue, millis) = (&trap.ambush.cue, within.as_millis() as u64);
+        let (cue, millis) = (&trap.triggered.cue, within.as_millis() as u64);
         for (node, logs) in &trap.nodes {
             let command = match &cue.log {
                 Some(text) => self.request(node, "await-line", &json!({ "logs": logs, "text": text, "nth": cue.nth.unwrap_or(1), "millis": millis })),
@@ -445,7 +445,7 @@ impl Injector {
 
     /// Returns the directories of a node whose file operations are watched.
     fn directories(&self, node: &Node) -> Vec<String> {
-        let data = self.system.data_files().filter(|_| self.traps.sight.files);
+        let data = self.system.data_files().filter(|_| self.traps.watched.files);
         data.map(|data| data.directories(node)).unwrap_or_default()
     }
 
@@ -466,9 +466,9 @@ impl Injector {
         let helper = self.capabilities.helper.get(&node.name)?;
         let command = Command::new([&[helper.as_str(), "node"], words].concat());
         Some(Command {
-            root: self.traps.sight.files
+            root: self.traps.watched.files
                 || self.system.processes().is_some_and(|p| p.start(node).root),
-            ..command.idempotent().deadline(ANSWER)
+            ..command.idempotent().deadline(REQUEST_TIMEOUT)
         })
     }
 }

@@ -13,7 +13,7 @@ use std::{
 use control::Cluster;
 
 use super::executor::{self, Answer};
-use crate::plan::{Ask, Expect, IN_VAIN, Plan, Probe, Role};
+use crate::plan::{Ask, Expect, NO_EFFECT, Plan, Probe, Role};
 
 /// The time at which a fault is verified: while it should be in force, or after healing. The phase decides the expected answers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,14 +24,14 @@ pub(super) enum Phase {
 
 /// The result of the probes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Seen {
+pub(super) struct ProbeResults {
     pub(super) ok: bool,
     pub(super) detail: String,
     /// What the probes of an effect have printed, each with its node.
     pub(super) measured: Vec<(String, String)>,
 }
 
-impl Seen {
+impl ProbeResults {
     /// Returns the result of both checks.
     pub(super) fn and(self, other: Self) -> Self {
         Self {
@@ -43,7 +43,7 @@ impl Seen {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Judged {
+enum ProbeVerdict {
     /// The probe has not run yet.
     Open,
     Met,
@@ -51,12 +51,12 @@ enum Judged {
     /// The probe got no answer, for this reason.
     Unknown(String),
     /// The answer proves nothing, because another active fault could explain it.
-    Moot,
+    Inconclusive,
 }
 
 /// The largest number of probes that run on one node at the same time. It stays below sshd's default limit of ten sessions per
 /// connection.
-const LANES: usize = 5;
+const PARALLEL_PROBES: usize = 5;
 const ONE_PROBE: Duration = Duration::from_secs(5);
 const ROUND: Duration = Duration::from_millis(100);
 
@@ -66,24 +66,24 @@ pub(super) fn verify(
     plan: &Plan,
     phase: Phase,
     within: Duration,
-    moot: &dyn Fn(&Probe) -> bool,
+    is_inconclusive: &dyn Fn(&Probe) -> bool,
     stop: &dyn Fn() -> bool,
-) -> Seen {
+) -> ProbeResults {
     let probes: Vec<&Probe> = plan
         .actions
         .iter()
         .map(|action| &action.probe)
         .chain(&plan.probes)
         .collect();
-    let mut judged = vec![Judged::Open; probes.len()];
+    let mut judged = vec![ProbeVerdict::Open; probes.len()];
     let mut said = vec![String::new(); probes.len()];
     let until = Instant::now() + within;
-    let mut is_in_vain = false;
+    let mut will_have_no_effect = false;
     loop {
         let counting = probes.iter().zip(&judged).any(|(probe, judged)| {
-            expected(probe, phase) == &Expect::Positive && *judged != Judged::Met
+            expected(probe, phase) == &Expect::Positive && *judged != ProbeVerdict::Met
         });
-        let open = |i: &usize| judged[*i] != Judged::Met;
+        let open = |i: &usize| judged[*i] != ProbeVerdict::Met;
         // First run the probes that send packets, and then those that count the dropped packets.
         let (counts, others): (Vec<usize>, Vec<usize>) = (0..probes.len())
             .filter(open)
@@ -92,32 +92,32 @@ pub(super) fn verify(
             .into_iter()
             .filter(|i| counting || expected(probes[*i], phase) != &Expect::Anything)
             .collect();
-        for wave in [others, counts] {
-            for (i, answer) in put(cluster, &probes, &wave) {
+        for round in [others, counts] {
+            for (i, answer) in put(cluster, &probes, &round) {
                 if let (Role::Effect, Answer::Output(output)) = (probes[i].role, &answer) {
                     said[i] = clip(&output.text());
                 }
-                is_in_vain |= matches!(&answer, Answer::Output(it) if it.status == IN_VAIN);
-                judged[i] = if moot(probes[i]) {
-                    Judged::Moot
+                will_have_no_effect |= matches!(&answer, Answer::Output(it) if it.status == NO_EFFECT);
+                judged[i] = if is_inconclusive(probes[i]) {
+                    ProbeVerdict::Inconclusive
                 } else {
                     judge(expected(probes[i], phase), &answer)
                 };
             }
         }
         let settled = judged.iter().zip(&probes).all(|(judged, probe)| {
-            matches!(judged, Judged::Met | Judged::Moot)
+            matches!(judged, ProbeVerdict::Met | ProbeVerdict::Inconclusive)
                 || expected(probe, phase) == &Expect::Anything
         });
         // If another fault hides this fault's effect, keep probing: the effect may become visible when the other fault is healed.
         let hidden = phase == Phase::During
-            && judged.contains(&Judged::Moot)
+            && judged.contains(&ProbeVerdict::Inconclusive)
             && !probes
                 .iter()
                 .zip(&judged)
-                .any(|(probe, judged)| bites(probe, phase, judged));
+                .any(|(probe, judged)| proves_effect(probe, phase, judged));
         let settled = settled && !hidden;
-        if settled || is_in_vain || stop() || Instant::now() + ROUND >= until {
+        if settled || will_have_no_effect || stop() || Instant::now() + ROUND >= until {
             return sum_up(&probes, &judged, &said, phase);
         }
         std::thread::sleep(ROUND);
@@ -130,7 +130,7 @@ pub(super) fn last_look(cluster: &Cluster, plan: &Plan) -> Vec<String> {
     executor::at_once(&plan.actions, |action| {
         let answer = executor::ask(cluster, &action.probe, Duration::from_secs(2));
         match judge(&action.probe.during, &answer) {
-            Judged::Unmet(said) => Some(format!(
+            ProbeVerdict::Unmet(said) => Some(format!(
                 "the fault had already ended on {} before it was healed ({said})",
                 action.node
             )),
@@ -158,15 +158,15 @@ fn put(cluster: &Cluster, probes: &[&Probe], which: &[usize]) -> Vec<(usize, Ans
         };
         by_node.entry(node).or_default().push(*i);
     }
-    let lanes: Vec<Vec<usize>> = by_node
+    let batches: Vec<Vec<usize>> = by_node
         .into_values()
         .flat_map(|asked| {
-            (0..LANES.min(asked.len()))
-                .map(move |lane| asked.iter().copied().skip(lane).step_by(LANES).collect())
+            (0..PARALLEL_PROBES.min(asked.len()))
+                .map(move |batch| asked.iter().copied().skip(batch).step_by(PARALLEL_PROBES).collect())
         })
         .collect();
-    executor::at_once(&lanes, |lane| {
-        lane.iter()
+    executor::at_once(&batches, |batch| {
+        batch.iter()
             .map(|i| (*i, executor::ask(cluster, probes[*i], ONE_PROBE)))
             .collect::<Vec<_>>()
     })
@@ -175,16 +175,16 @@ fn put(cluster: &Cluster, probes: &[&Probe], which: &[usize]) -> Vec<(usize, Ans
     .collect()
 }
 
-fn judge(expect: &Expect, answer: &Answer) -> Judged {
+fn judge(expect: &Expect, answer: &Answer) -> ProbeVerdict {
     let output = match answer {
-        Answer::Nothing(why) => return Judged::Unknown(why.clone()),
+        Answer::Nothing(why) => return ProbeVerdict::Unknown(why.clone()),
         Answer::Connected(yes) => {
             return match (expect, yes) {
                 (Expect::Succeeds, true) | (Expect::Fails, false) | (Expect::Anything, _) => {
-                    Judged::Met
+                    ProbeVerdict::Met
                 }
-                (_, true) => Judged::Unmet("connected".into()),
-                (_, false) => Judged::Unmet("no connection".into()),
+                (_, true) => ProbeVerdict::Unmet("connected".into()),
+                (_, false) => ProbeVerdict::Unmet("no connection".into()),
             };
         }
         Answer::Output(output) => output,
@@ -200,10 +200,10 @@ fn judge(expect: &Expect, answer: &Answer) -> Judged {
         Expect::Succeeds => output.success(),
         // The exit codes 126 and 127 mean that the probe itself could not run.
         Expect::Fails if matches!(output.status, 126 | 127) => {
-            return Judged::Unknown(said());
+            return ProbeVerdict::Unknown(said());
         }
         Expect::Fails => !output.success(),
-        _ if !output.success() => return Judged::Unknown(said()),
+        _ if !output.success() => return ProbeVerdict::Unknown(said()),
         Expect::Prints(line) => text == *line,
         Expect::Lists(line) => text.lines().any(|l| l.trim() == line),
         Expect::Lacks(line) => text.lines().all(|l| l.trim() != line),
@@ -215,9 +215,9 @@ fn judge(expect: &Expect, answer: &Answer) -> Judged {
         Expect::Positive => text.parse::<u64>().is_ok_and(|n| n > 0),
     };
     if met {
-        Judged::Met
+        ProbeVerdict::Met
     } else {
-        Judged::Unmet(said())
+        ProbeVerdict::Unmet(said())
     }
 }
 
@@ -233,11 +233,11 @@ fn clip(text: &str) -> String {
         .collect()
 }
 
-fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -> Seen {
+fn sum_up(probes: &[&Probe], judged: &[ProbeVerdict], said: &[String], phase: Phase) -> ProbeResults {
     let mut parts = Vec::new();
     let mut wrong = Vec::new();
-    let mut bitten = false;
-    let mut moot = 0;
+    let mut has_effect = false;
+    let mut is_inconclusive = 0;
     let mut counts: BTreeMap<Role, (usize, usize)> = BTreeMap::new();
     let mut states: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for ((probe, judged), said) in probes.iter().zip(judged).zip(said) {
@@ -248,26 +248,26 @@ fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -
         let place = place(probe);
         let (met, asked) = counts.entry(probe.role).or_default();
         match judged {
-            Judged::Moot => {
-                moot += 1;
+            ProbeVerdict::Inconclusive => {
+                is_inconclusive += 1;
                 continue;
             }
-            Judged::Met => {
+            ProbeVerdict::Met => {
                 *met += 1;
-                bitten |= bites(probe, phase, judged);
+                has_effect |= proves_effect(probe, phase, judged);
                 if let (Expect::Prints(state), Ask::On { node, .. }) = (expect, &probe.ask) {
                     states.entry(state).or_default().push(node);
                 } else if probe.role == Role::Effect && !said.is_empty() {
                     parts.push(format!("{place}: {said}"));
                 }
             }
-            Judged::Unmet(said) => wrong.push(format!("{place}: {said}")),
-            Judged::Unknown(why) => wrong.push(format!("{place}: could not be probed: {why}")),
-            Judged::Open => wrong.push(format!("{place}: not probed")),
+            ProbeVerdict::Unmet(said) => wrong.push(format!("{place}: {said}")),
+            ProbeVerdict::Unknown(why) => wrong.push(format!("{place}: could not be probed: {why}")),
+            ProbeVerdict::Open => wrong.push(format!("{place}: not probed")),
         }
         // Count only the probes with a known result. Otherwise a probe that could not run would be reported as having crossed a
         // link that the fault cuts.
-        *asked += usize::from(matches!(judged, Judged::Met | Judged::Unmet(_)));
+        *asked += usize::from(matches!(judged, ProbeVerdict::Met | ProbeVerdict::Unmet(_)));
     }
     for (state, nodes) in states {
         parts.push(format!("{}: {state}", nodes.join(" ")));
@@ -292,13 +292,13 @@ fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -
             (Role::State | Role::Rules | Role::Effect, _) => {}
         }
     }
-    if moot > 0 {
+    if is_inconclusive > 0 {
         parts.push(format!(
-            "{moot} of the probes left out because of another active fault"
+            "{is_inconclusive} of the probes left out because of another active fault"
         ));
     }
     let mut ok = wrong.is_empty();
-    if phase == Phase::During && ok && !bitten {
+    if phase == Phase::During && ok && !has_effect {
         ok = false;
         parts.push("no probe is left that could show whether the fault took effect".into());
     }
@@ -310,9 +310,9 @@ fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -
     }
     let measured = probes.iter().zip(judged).zip(said);
     let measured = measured.filter(|((_, judged), said)| {
-        matches!(judged, Judged::Met | Judged::Unmet(_)) && !said.is_empty()
+        matches!(judged, ProbeVerdict::Met | ProbeVerdict::Unmet(_)) && !said.is_empty()
     });
-    Seen {
+    ProbeResults {
         ok,
         measured: measured
             .map(|((probe, _), said)| (place(probe), said.clone()))
@@ -322,8 +322,8 @@ fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -
 }
 
 /// Returns whether this answer proves that the fault took effect. Probes of firewall rules or of uncut links never prove that.
-fn bites(probe: &Probe, phase: Phase, judged: &Judged) -> bool {
-    *judged == Judged::Met
+fn proves_effect(probe: &Probe, phase: Phase, judged: &ProbeVerdict) -> bool {
+    *judged == ProbeVerdict::Met
         && *expected(probe, phase) != Expect::Anything
         && !matches!(probe.role, Role::Rules | Role::Inside)
 }
@@ -352,14 +352,14 @@ mod tests {
 
     #[test]
     fn a_probe_that_could_not_run_proves_no_cut() {
-        assert_eq!(judge(&Expect::Fails, &output(1, "")), Judged::Met);
+        assert_eq!(judge(&Expect::Fails, &output(1, "")), ProbeVerdict::Met);
         assert!(matches!(
             judge(&Expect::Fails, &output(127, "")),
-            Judged::Unknown(_)
+            ProbeVerdict::Unknown(_)
         ));
         assert!(matches!(
             judge(&Expect::Fails, &Answer::Nothing("no route".into())),
-            Judged::Unknown(_)
+            ProbeVerdict::Unknown(_)
         ));
     }
 
@@ -367,32 +367,32 @@ mod tests {
     fn lines_are_compared_whole() {
         assert_eq!(
             judge(&Expect::Lists("f3".into()), &output(0, "f2\nf3\n")),
-            Judged::Met
+            ProbeVerdict::Met
         );
         assert_eq!(
             judge(&Expect::Lacks("f3".into()), &output(0, "f33\n")),
-            Judged::Met
+            ProbeVerdict::Met
         );
         assert_eq!(
             judge(&Expect::Prints("gone".into()), &output(0, "running\n")),
-            Judged::Unmet("running".into())
+            ProbeVerdict::Unmet("running".into())
         );
         assert!(matches!(
             judge(&Expect::Lacks("f3".into()), &output(1, "")),
-            Judged::Unknown(_)
+            ProbeVerdict::Unknown(_)
         ));
     }
 
     #[test]
     fn counts_must_be_numbers_above_zero() {
-        assert_eq!(judge(&Expect::Positive, &output(0, "7\n")), Judged::Met);
+        assert_eq!(judge(&Expect::Positive, &output(0, "7\n")), ProbeVerdict::Met);
         assert!(matches!(
             judge(&Expect::Positive, &output(0, "0")),
-            Judged::Unmet(_)
+            ProbeVerdict::Unmet(_)
         ));
         assert!(matches!(
             judge(&Expect::Positive, &output(0, "many")),
-            Judged::Unmet(_)
+            ProbeVerdict::Unmet(_)
         ));
     }
 }

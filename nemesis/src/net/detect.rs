@@ -39,7 +39,7 @@ pub struct NoFilter {
     pub(crate) instead: String,
 }
 
-const LOOK: &str = r#"
+const PROBE_SCRIPT: &str = r#"
 if command -v nft >/dev/null 2>&1; then
     # Some kernels support only a part of nftables. So try the commands that cut and restore a link, all in one transaction.
     if said=$(nft "add table inet schism_probe
@@ -55,7 +55,7 @@ printf 'none %s\n' "$said" | head -n 1"#;
 
 /// Finds the packet filter of every node. Later, probes will try to reach the nodes at the TCP port `probe_port`.
 pub fn detect(cluster: &Cluster, probe_port: u16) -> Result<PacketFilter, Vec<NoFilter>> {
-    let look = Command::script::<&str>(LOOK, [])
+    let look = Command::script::<&str>(PROBE_SCRIPT, [])
         .root()
         .idempotent()
         .deadline(Duration::from_secs(10));
@@ -143,7 +143,7 @@ pub(in crate::net) fn unusable(cluster: &Cluster, addresses: &Addresses) -> Vec<
                 .iter()
                 .any(|ip| own.contains(ip))
         });
-        if let Some(other) = shared.filter(|it| Some(*it) != hosts::elder(cluster, node)) {
+        if let Some(other) = shared.filter(|it| Some(*it) != hosts::first_on_host(cluster, node)) {
             refused.push(refuse(
                 format!("it has the same address as {other}, so the two cannot be told apart"),
                 "give each node an address of its own",

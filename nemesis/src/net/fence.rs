@@ -50,7 +50,7 @@ impl Fence {
     }
 
     /// Sets up the filter on each node. Call this before the system starts, and [`remove`](Self::remove) even if it fails.
-    pub fn set_up(&self, system: &dyn System, ledger: &UndoLog) -> Result<(), String> {
+    pub fn set_up(&self, system: &dyn System, undo_log: &UndoLog) -> Result<(), String> {
         let (cluster, addresses) = (&self.cluster, Addresses::resolve(&self.cluster));
         let names = cluster.nodes().iter().map(|it| &it.address);
         let named = names.chain(&cluster.control_addresses);
@@ -69,8 +69,8 @@ impl Fence {
             let others = others.filter(|it| !it.local.ip().is_loopback());
             let rules = rules(&admitted, &others.map(|it| it.local.port()).collect());
             let (name, end) = (&node.name, end(daemon));
-            self.deadman.arm_for_run(name, "fence", &end, ledger)?;
-            ledger.timer(name, &forget()).map_err(|e| e.to_string())?;
+            self.deadman.arm_for_run(name, "fence", &end, undo_log)?;
+            undo_log.timer(name, &forget()).map_err(|e| e.to_string())?;
             self.begun.fetch_add(1, Ordering::Relaxed);
             let set_up = Command::script(SET_UP, [Daemon::FENCE]).stdin(rules);
             let done = on(node).run(&set_up.root().idempotent());

@@ -66,7 +66,7 @@ enum Goal {
 
 /// The nodes, and the addresses of schism's clients.
 pub(crate) struct Endpoints<'a> {
-    pub(crate) stations: &'a [NodeSockets],
+    pub(crate) node_sockets: &'a [NodeSockets],
     pub(crate) clients: &'a [IpAddr],
 }
 
@@ -78,7 +78,7 @@ impl Traffic {
         scene: &Endpoints<'_>,
         affected: &[(String, String)],
     ) -> Result<usize, String> {
-        let place = |name: &String| scene.stations.iter().position(|it| it.name == *name);
+        let place = |name: &String| scene.node_sockets.iter().position(|it| it.name == *name);
         let affected = affected.iter();
         let affected = affected.filter_map(|(a, b)| Some(link(place(a)?, place(b)?)));
         let affected = BTreeSet::from_iter(affected);
@@ -103,14 +103,14 @@ impl Traffic {
             }
         }
         // Of a short connection, only one closed end may be left. At the clients' port, that may be from a probe.
-        for (here, station) in scene.stations.iter().enumerate() {
-            for socket in station.sockets.connections() {
+        for (here, sockets_of) in scene.node_sockets.iter().enumerate() {
+            for socket in sockets_of.sockets.connections() {
                 let Some(there) = scene.owner(socket.remote.ip()).filter(|it| *it != here) else {
                     continue;
                 };
                 let ends = [
-                    (station, socket.local),
-                    (&scene.stations[there], socket.remote),
+                    (sockets_of, socket.local),
+                    (&scene.node_sockets[there], socket.remote),
                 ];
                 let is_peers = |(of, end): &(&NodeSockets, SocketAddr)| {
                     end.port() != of.client_port && of.serves(end.port())
@@ -129,7 +129,7 @@ impl Traffic {
         route: &Route,
         affected: &BTreeSet<Link>,
     ) -> Option<String> {
-        let name = |place: usize| &scene.stations[place].name;
+        let name = |place: usize| &scene.node_sockets[place].name;
         let is_across = |other: &usize| affected.contains(&link(route.from, *other));
         let from = name(route.from);
         let outside = match route.to {
@@ -140,18 +140,18 @@ impl Traffic {
             }
             Goal::Outside(address) => address,
         };
-        let across = Vec::from_iter((0..scene.stations.len()).filter(is_across));
+        let across = Vec::from_iter((0..scene.node_sockets.len()).filter(is_across));
         let is_called = |to: &&usize| {
-            let (station, is_used) = (
-                &scene.stations[**to],
+            let (sockets_of, is_used) = (
+                &scene.node_sockets[**to],
                 self.used.contains(&link(route.from, **to)),
             );
-            station.sockets.connections().any(|socket| {
+            sockets_of.sockets.connections().any(|socket| {
                 let port = socket.local.port();
                 let is_client =
-                    port == station.client_port && scene.clients.contains(&outside.ip());
+                    port == sockets_of.client_port && scene.clients.contains(&outside.ip());
                 socket.remote.ip() == outside.ip()
-                    && station.serves(port)
+                    && sockets_of.serves(port)
                     && !is_client
                     && (!is_used || self.ports.contains(&port))
             })
@@ -186,12 +186,12 @@ impl NodeSockets {
 
 impl Endpoints<'_> {
     fn owner(&self, address: IpAddr) -> Option<usize> {
-        (self.stations.iter()).position(|it| it.addresses.contains(&address))
+        (self.node_sockets.iter()).position(|it| it.addresses.contains(&address))
     }
 
     /// Returns whether a server on any node runs this program. One that has just been started may not be known as a server yet.
     fn is_server(&self, program: &str) -> bool {
-        let listeners = self.stations.iter().flat_map(|it| it.sockets.listeners());
+        let listeners = self.node_sockets.iter().flat_map(|it| it.sockets.listeners());
         let mut holders = listeners
             .filter(|it| it.is_servers)
             .flat_map(|it| &it.holder);
@@ -200,13 +200,13 @@ impl Endpoints<'_> {
 
     fn routes(&self) -> Vec<Route> {
         let mut routes = Vec::new();
-        for (from, station) in self.stations.iter().enumerate() {
+        for (from, sockets_of) in self.node_sockets.iter().enumerate() {
             // In a container, all sockets count as the server's, also those of probes.
             let is_probe = |it: &Socket| {
                 let port = it.remote.port();
-                port == PROBE_PORT || (port == station.client_port && !it.is_established)
+                port == PROBE_PORT || (port == sockets_of.client_port && !it.is_established)
             };
-            for call in station.calls().filter(|it| it.is_servers && !is_probe(it)) {
+            for call in sockets_of.calls().filter(|it| it.is_servers && !is_probe(it)) {
                 let route = Route {
                     from,
                     links: Vec::new(),
@@ -232,22 +232,22 @@ impl Endpoints<'_> {
             return routes.push(route);
         };
         // The nodes of one host all see its sockets.
-        let (host, port) = (&self.stations[there].addresses, call.remote.port());
+        let (host, port) = (&self.node_sockets[there].addresses, call.remote.port());
         let is_called =
             |it: &NodeSockets| !host.is_empty() && it.addresses == *host && it.serves(port);
-        let there = self.stations.iter().position(is_called).unwrap_or(there);
-        let station = &self.stations[there];
+        let there = self.node_sockets.iter().position(is_called).unwrap_or(there);
+        let sockets_of = &self.node_sockets[there];
         if there != here {
             let unknown = [(here, source), (there, call.remote.ip())].into_iter();
-            let mut unknown = unknown.filter(|(of, ip)| !self.stations[*of].addresses.contains(ip));
+            let mut unknown = unknown.filter(|(of, ip)| !self.node_sockets[*of].addresses.contains(ip));
             match unknown.next() {
                 Some((_, ip)) => drop(route.detour.get_or_insert(format!("by the address {ip}"))),
                 None => route.links.push(link(here, there)),
             }
-            route.to = Goal::Node(there, port, station.serves(port));
+            route.to = Goal::Node(there, port, sockets_of.serves(port));
             routes.push(route.clone());
         }
-        let relay = station.listener(port).filter(|it| !it.is_servers);
+        let relay = sockets_of.listener(port).filter(|it| !it.is_servers);
         let Some((process, program)) = relay.and_then(|it| it.holder.as_ref()) else {
             return;
         };
@@ -257,11 +257,11 @@ impl Endpoints<'_> {
         }
         relays.push((there, *process));
         if there != route.from {
-            let through = format!("through {program} on {}", station.name);
+            let through = format!("through {program} on {}", sockets_of.name);
             route.detour.get_or_insert(through);
         }
         let is_its = |it: &&Socket| it.holder.as_ref().is_some_and(|(id, _)| id == process);
-        for next in station.calls().filter(is_its) {
+        for next in sockets_of.calls().filter(is_its) {
             self.follow((there, next), route.clone(), relays, routes);
         }
     }
@@ -273,11 +273,11 @@ impl Endpoints<'_> {
             return Some((here, from.ip()));
         }
         let other_end = |fits: &dyn Fn(SocketAddr) -> bool| {
-            self.stations
+            self.node_sockets
                 .iter()
                 .enumerate()
-                .find_map(|(there, station)| {
-                    let mut all = station.sockets.connections();
+                .find_map(|(there, sockets_of)| {
+                    let mut all = sockets_of.sockets.connections();
                     let end = all.find(|it| it.local == to && fits(it.remote))?;
                     Some((there, end.remote.ip()))
                 })
@@ -292,7 +292,7 @@ impl Endpoints<'_> {
         let by_address = || {
             Some((
                 self.owner(to.ip())?,
-                *self.stations[here].addresses.first()?,
+                *self.node_sockets[here].addresses.first()?,
             ))
         };
         (other_end(&|seen| seen == from))

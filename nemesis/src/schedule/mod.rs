@@ -29,7 +29,7 @@ pub use self::{
 };
 use self::{
     quiet::QuietWindows,
-    track::{Follow, Source, State, Track},
+    track::{Follow, Source, TrackState, Track},
 };
 use crate::{
     Aim, Awaited, BadSpec, FaultSpec, Faults, Kind, Nemesis, NemesisOp, NemesisResult, Place as _,
@@ -37,7 +37,7 @@ use crate::{
 };
 
 /// The pause before a track checks again whether its trigger event has happened.
-const LOOK_AGAIN: Duration = Duration::from_millis(100);
+const TRIGGER_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// In a [widened](Schedule::widened) schedule, one in this many faults of a track hits most or all nodes.
 const WIDE: u64 = 4;
@@ -143,10 +143,10 @@ impl Schedule {
     fn begin(&mut self, at: usize, now: Nanos) -> Option<NemesisOp> {
         let track = &self.tracks[at];
         let Some(draw) = track.source.draw(track.seed, track.begun) else {
-            self.tracks[at].state = State::Over;
+            self.tracks[at].state = TrackState::Over;
             return None;
         };
-        if let (Source::On { trigger, delay, .. }, State::Resting { .. }) =
+        if let (Source::On { trigger, delay, .. }, TrackState::Resting { .. }) =
             (&track.source, &track.state)
         {
             let event = match *trigger {
@@ -162,7 +162,7 @@ impl Schedule {
                 },
             };
             let fault = self.number(at);
-            self.tracks[at].state = State::Watching { fault };
+            self.tracks[at].state = TrackState::Watching { fault };
             return Some(NemesisOp::Watch { fault, event });
         }
         let fault = self.number(at);
@@ -190,7 +190,7 @@ impl Schedule {
         };
         self.tracks[at].number = None;
         self.tracks[at].begun += 1;
-        self.tracks[at].state = State::Injecting { fault, draw };
+        self.tracks[at].state = TrackState::Injecting { fault, draw };
         Some(order)
     }
 
@@ -205,16 +205,16 @@ impl Schedule {
         // The fault in the way may have healed meanwhile.
         let until = match striking > 1 {
             true => until,
-            false => until.min(after(now, LOOK_AGAIN)),
+            false => until.min(after(now, TRIGGER_POLL_INTERVAL)),
         };
         (track.begun, track.number) = (track.begun - 1, Some(fault));
-        track.state = State::Resting { until };
+        track.state = TrackState::Resting { until };
     }
 
     /// Lets the faults that wait for room try again.
     fn make_room(&mut self, now: Nanos) {
         for track in &mut self.tracks {
-            if let (Some(_), State::Resting { until }) = (track.waits_until, &mut track.state) {
+            if let (Some(_), TrackState::Resting { until }) = (track.waits_until, &mut track.state) {
                 *until = now;
             }
         }
@@ -239,7 +239,7 @@ impl Schedule {
             }
             Outcome::Ok(NemesisResult::Reached(node)) => Some(format!("reached on {node}")),
             Outcome::Ok(NemesisResult::NotReached) => {
-                track.state = State::Over;
+                track.state = TrackState::Over;
                 return;
             }
             Outcome::Ok(NemesisResult::Ops(ops)) => Some(format!("{ops} calls")),
@@ -248,14 +248,14 @@ impl Schedule {
         track.state = match happened {
             Some(what) => {
                 self.news.push(format!("on {trigger}: {what}"));
-                State::Armed {
+                TrackState::Armed {
                     until: after(now, delay),
                 }
             }
             // A trap may be holding a disk, so it is watched without a pause.
-            None if trigger.cue().is_some() => State::Resting { until: now },
-            None => State::Resting {
-                until: after(now, LOOK_AGAIN),
+            None if trigger.cue().is_some() => TrackState::Resting { until: now },
+            None => TrackState::Resting {
+                until: after(now, TRIGGER_POLL_INTERVAL),
             },
         };
     }
@@ -332,14 +332,14 @@ impl Generator<Nemesis> for Schedule {
             if due > cx.now {
                 return Next::NotBefore(due);
             }
-            if let State::InForce {
+            if let TrackState::InForce {
                 fault,
                 began,
                 follow,
                 ..
             } = self.tracks[at].state
             {
-                self.tracks[at].state = State::Healing {
+                self.tracks[at].state = TrackState::Healing {
                     fault,
                     began,
                     follow,
@@ -371,14 +371,14 @@ impl Generator<Nemesis> for Schedule {
             return self.wait(at, fault, now);
         }
         match self.tracks[at].state {
-            State::Injecting { .. } => self.tracks[at].waits_until = None,
-            State::Healing { .. } => self.make_room(now),
+            TrackState::Injecting { .. } => self.tracks[at].waits_until = None,
+            TrackState::Healing { .. } => self.make_room(now),
             _ => {}
         }
         self.tracks[at].state = match &self.tracks[at].state {
-            State::Watching { .. } => return self.looked(at, now, outcome),
-            State::Injecting { draw, .. } => match outcome {
-                Outcome::Ok(_) => State::InForce {
+            TrackState::Watching { .. } => return self.looked(at, now, outcome),
+            TrackState::Injecting { draw, .. } => match outcome {
+                Outcome::Ok(_) => TrackState::InForce {
                     fault,
                     until: after(began, draw.lasting)
                         .min(self.calm.end(began))
@@ -391,26 +391,26 @@ impl Generator<Nemesis> for Schedule {
                 // busy loop. The wait also gives conflicting faults time to end, so that the same conflict does not block every
                 // attempt.
                 Outcome::Fail(_) => match draw.follow {
-                    Follow::Healed(rest) => State::Resting {
+                    Follow::Healed(rest) => TrackState::Resting {
                         until: after(after(began, draw.lasting).max(now), rest),
                     },
-                    Follow::Begun(every) => State::Resting {
+                    Follow::Begun(every) => TrackState::Resting {
                         until: after(began, draw.lasting.max(every / 4).min(every)).max(now),
                     },
-                    Follow::Never => State::Over,
+                    Follow::Never => TrackState::Over,
                 },
                 // The injection may or may not have taken effect, so heal the fault immediately.
-                Outcome::Info(_) => State::InForce {
+                Outcome::Info(_) => TrackState::InForce {
                     fault,
                     until: now,
                     began,
                     follow: draw.follow,
                 },
             },
-            // The track continues even if healing failed. The fault stays in the ledger of faults that must still be undone, and
+            // The track continues even if healing failed. The fault stays in the undo log of faults that must still be undone, and
             // healing is tried again at the end of the run.
-            State::Healing { began, follow, .. } => follow.state(*began, now),
-            State::Resting { .. } | State::Armed { .. } | State::InForce { .. } | State::Over => {
+            TrackState::Healing { began, follow, .. } => follow.state(*began, now),
+            TrackState::Resting { .. } | TrackState::Armed { .. } | TrackState::InForce { .. } | TrackState::Over => {
                 return;
             }
         };

@@ -1,5 +1,5 @@
 //! A track of the fault schedule: a series of faults that come one after the other, never two at once. [`Source`] determines the
-//! faults, and [`State`] is the progress of the current fault.
+//! faults, and [`TrackState`] is the progress of the current fault.
 //!
 //! All random values of the *n*-th fault, including its seed, depend only on the track's seed and *n*.
 
@@ -25,7 +25,7 @@ pub(super) struct Track {
     pub(super) leaders: Vec<String>,
     /// The time at which the next fault gives up waiting for other faults to make room, if it is waiting.
     pub(super) waits_until: Option<Nanos>,
-    pub(super) state: State,
+    pub(super) state: TrackState,
 }
 
 /// The source of a track's faults.
@@ -101,7 +101,7 @@ pub(super) enum Follow {
 
 #[derive(Debug, Clone, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "each track has only one state")]
-pub(super) enum State {
+pub(super) enum TrackState {
     /// The next fault comes at `until`.
     Resting { until: Nanos },
     /// The track is waiting for the event that triggers the next fault.
@@ -244,7 +244,7 @@ impl Track {
             number: None,
             leaders: Vec::new(),
             waits_until: None,
-            state: State::Resting { until: at },
+            state: TrackState::Resting { until: at },
         }
     }
 
@@ -252,14 +252,14 @@ impl Track {
     /// `None` while an order is being carried out, or if there are no more orders.
     pub(super) fn due(&self, calm: &QuietWindows) -> Option<Nanos> {
         match &self.state {
-            State::Resting { until } | State::Armed { until } => {
+            TrackState::Resting { until } | TrackState::Armed { until } => {
                 calm.begin(*until, self.source.least(self.begun))
             }
-            State::InForce { until, .. } => Some(*until),
-            State::Watching { .. }
-            | State::Injecting { .. }
-            | State::Healing { .. }
-            | State::Over => None,
+            TrackState::InForce { until, .. } => Some(*until),
+            TrackState::Watching { .. }
+            | TrackState::Injecting { .. }
+            | TrackState::Healing { .. }
+            | TrackState::Over => None,
         }
     }
 
@@ -267,37 +267,37 @@ impl Track {
     pub(super) fn strikes(&self) -> bool {
         matches!(
             self.state,
-            State::Injecting { .. } | State::InForce { .. } | State::Healing { .. }
+            TrackState::Injecting { .. } | TrackState::InForce { .. } | TrackState::Healing { .. }
         )
     }
 
     /// Returns whether an order of this track is being carried out, or a fault is in force.
     pub(super) fn lives(&self) -> bool {
-        self.strikes() || matches!(self.state, State::Watching { .. })
+        self.strikes() || matches!(self.state, TrackState::Watching { .. })
     }
 
     pub(super) fn about(&self, fault: FaultId) -> bool {
         match &self.state {
-            State::Resting { .. } | State::Armed { .. } | State::Over => false,
-            State::Watching { fault: f }
-            | State::Injecting { fault: f, .. }
-            | State::InForce { fault: f, .. }
-            | State::Healing { fault: f, .. } => *f == fault,
+            TrackState::Resting { .. } | TrackState::Armed { .. } | TrackState::Over => false,
+            TrackState::Watching { fault: f }
+            | TrackState::Injecting { fault: f, .. }
+            | TrackState::InForce { fault: f, .. }
+            | TrackState::Healing { fault: f, .. } => *f == fault,
         }
     }
 }
 
 impl Follow {
     /// Returns the state of the track once its fault is gone. `began` is the time at which that fault began.
-    pub(super) fn state(self, began: Nanos, now: Nanos) -> State {
+    pub(super) fn state(self, began: Nanos, now: Nanos) -> TrackState {
         match self {
-            Self::Begun(every) => State::Resting {
+            Self::Begun(every) => TrackState::Resting {
                 until: after(began, every).max(now),
             },
-            Self::Healed(rest) => State::Resting {
+            Self::Healed(rest) => TrackState::Resting {
                 until: after(now, rest),
             },
-            Self::Never => State::Over,
+            Self::Never => TrackState::Over,
         }
     }
 }

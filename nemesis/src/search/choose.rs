@@ -18,7 +18,7 @@ use rand_pcg::Pcg64;
 use super::{
     Coverage, Covered, Episode, Search,
     cost::Costs,
-    means::{self, IDLE, LAG, NamedFault},
+    ways::{self, IDLE, LAG, NamedFault},
 };
 use crate::{
     Aim, Cue, FaultSpec, Faults, Injector, Kind, Place as _,
@@ -28,7 +28,7 @@ use crate::{
 /// The share of strikes at log lines, if file operations can be seen, too. Log lines are many, and are seen late.
 const AT_LOGS: f64 = 0.2;
 /// The share of episodes that are taken from the queue of second strikes, while it has any.
-const SECONDS: f64 = 0.3;
+const SECOND_STRIKE_SHARE: f64 = 0.3;
 /// The longest queue of second strikes.
 const QUEUE: usize = 64;
 /// The share of crashes at a file operation in which the rest of the disk goes on until the crash.
@@ -56,7 +56,7 @@ pub(crate) struct ClusterFacts {
 
 impl ClusterFacts {
     pub(crate) fn of(injector: &Injector) -> Self {
-        let (cluster, system) = injector.subject();
+        let (cluster, system) = injector.cluster_and_system();
         let chores = system
             .administration()
             .into_iter()
@@ -85,9 +85,9 @@ pub(crate) struct Injection {
 pub(crate) struct Strike {
     pub(crate) way: String,
     pub(crate) cue: Cue,
-    pub(crate) blow: Injection,
+    pub(crate) injection: Injection,
     /// How long to wait for the moment after its cause is over.
-    pub(crate) patience: Duration,
+    pub(crate) timeout: Duration,
     /// The crash that follows on the same node, once the system has had time to build on what the strike did.
     pub(crate) then: Option<Injection>,
     /// The work that is caused on the same node while the strike stalls an operation.
@@ -114,7 +114,7 @@ pub(crate) struct EpisodePlan {
 
 /// What an episode showed.
 #[derive(Debug, Default)]
-pub(crate) struct Shown {
+pub(crate) struct EpisodeResult {
     pub(crate) episode: Episode,
     /// For each strike that waited to the end, whether it struck.
     pub(crate) struck: Vec<bool>,
@@ -124,7 +124,7 @@ pub(crate) struct Shown {
 /// The state of a search.
 pub(crate) struct Chooser {
     options: Search,
-    ground: ClusterFacts,
+    cluster: ClusterFacts,
     ways: Vec<NamedFault>,
     causes: Vec<NamedFault>,
     /// The counts of this run.
@@ -139,15 +139,15 @@ pub(crate) struct Chooser {
     queue: VecDeque<(EpisodePlan, Cue)>,
     /// By how much the misses outnumber the strikes at moments that were hardly ever seen. It is high if the system's file names
     /// vary in a way that shapes do not hide, so that most such moments never come again.
-    flukes: u64,
+    excess_misses: u64,
     rng: Pcg64,
 }
 
 impl Opening {
     fn causes(&self) -> Vec<&str> {
         match self {
-            Self::Together(blows) if blows.is_empty() => vec![IDLE],
-            Self::Together(blows) => blows.iter().map(|blow| blow.cause.as_str()).collect(),
+            Self::Together(injections) if injections.is_empty() => vec![IDLE],
+            Self::Together(injections) => injections.iter().map(|injection| injection.cause.as_str()).collect(),
             Self::Lag(..) => vec![LAG],
         }
     }
@@ -158,10 +158,10 @@ impl Chooser {
         options: &Search,
         memory: Coverage,
         faults: &Faults,
-        ground: ClusterFacts,
+        cluster: ClusterFacts,
         seed: u64,
     ) -> Self {
-        let causes = means::causes(faults, &ground.chores);
+        let causes = ways::causes(faults, &cluster.chores);
         let chores = causes
             .iter()
             .filter(|cause| cause.fault.kind() == Kind::Maintenance);
@@ -169,15 +169,15 @@ impl Chooser {
         let unwatched = unwatched.map(|cause| cause.name.clone()).collect();
         Self {
             options: options.clone(),
-            ways: means::ways(faults),
+            ways: ways::ways(faults),
             unwatched,
             crashes: 0,
             causes,
-            ground,
+            cluster,
             run: Coverage::default(),
             all: memory,
             queue: VecDeque::new(),
-            flukes: 0,
+            excess_misses: 0,
             rng: Pcg64::seed_from_u64(seed),
         }
     }
@@ -221,12 +221,12 @@ impl Chooser {
     }
 
     /// Returns the plan of an episode that others have drawn, as far as there is something to learn from it.
-    pub(crate) fn plot_of(
+    pub(crate) fn plan_of(
         &mut self,
         causes: &[(String, Kind)],
         strike: Option<Strike>,
     ) -> EpisodePlan {
-        let blow = |(cause, kind): &(String, Kind)| {
+        let injection = |(cause, kind): &(String, Kind)| {
             let known = self.causes.iter().find(|it| it.name == *cause);
             Injection {
                 cause: cause.clone(),
@@ -237,7 +237,7 @@ impl Chooser {
         };
         let opening = match causes {
             [(cause, _)] if cause == LAG && self.cutter().is_some() => self.opening(LAG),
-            _ => Opening::Together(causes.iter().map(blow).collect()),
+            _ => Opening::Together(causes.iter().map(injection).collect()),
         };
         EpisodePlan {
             opening,
@@ -253,25 +253,25 @@ impl Chooser {
 
     /// Returns the episode that was tried least. A moment of a start needs a crash before it, which then strikes at a moment, too.
     fn chained(&mut self) -> Option<EpisodePlan> {
-        let mut plot = self.least_tried(None, false)?;
-        let is_start = plot.strikes[0].cue.phase == Some(Phase::Starting);
+        let mut plan = self.least_tried(None, false)?;
+        let is_start = plan.strikes[0].cue.phase == Some(Phase::Starting);
         if let Some(mut first) = is_start.then(|| self.least_tried(None, true)).flatten() {
-            first.strikes.append(&mut plot.strikes);
+            first.strikes.append(&mut plan.strikes);
             return Some(first);
         }
-        Some(plot)
+        Some(plan)
     }
 
     /// Counts what an episode showed, and queues the second strikes that it suggests.
-    pub(crate) fn learn(&mut self, plot: &EpisodePlan, shown: Shown) {
-        let Shown {
+    pub(crate) fn learn(&mut self, plan: &EpisodePlan, shown: EpisodeResult) {
+        let EpisodeResult {
             mut episode,
             struck,
             seen,
         } = shown;
         let mut news = Coverage::default();
-        let mut causes = plot.opening.causes();
-        for (strike, struck) in plot.strikes.iter().zip(&struck) {
+        let mut causes = plan.opening.causes();
+        for (strike, struck) in plan.strikes.iter().zip(&struck) {
             let covered = news.moments.entry(strike.cue.moment()).or_default();
             let tries = covered.ways.entry(strike.way.clone()).or_default();
             if !struck {
@@ -279,11 +279,11 @@ impl Chooser {
                 continue;
             }
             tries.struck += 1;
-            tries.single += u64::from(self.ground.nodes == 1);
+            tries.single += u64::from(self.cluster.nodes == 1);
             covered
                 .after
                 .extend(causes.last().map(|cause| ((*cause).to_owned(), 1)));
-            causes.push(&strike.blow.cause);
+            causes.push(&strike.injection.cause);
             episode.moments.push(strike.cue.moment());
         }
         if let [only] = causes[..] {
@@ -300,19 +300,19 @@ impl Chooser {
             if let Some(cue) = cue.filter(|cue| self.may_strike(cue) && self.queue.len() < QUEUE) {
                 lines += usize::from(cue.log.is_some());
                 if cue.file.is_some() || lines == 1 {
-                    self.queue.push_back((plot.clone(), cue));
+                    self.queue.push_back((plan.clone(), cue));
                 }
             }
             let covered = news.moments.entry(moment).or_default();
             (covered.seen, covered.first) = (count, episode.until);
             // An episode with several causes does not tell which one it was, so it only gives a first guess.
             if is_new || causes.len() == 1 {
-                let guilty = causes
+                let suspected = causes
                     .iter()
                     .filter(|cause| causes.len() == 1 || **cause != IDLE);
                 covered
                     .after
-                    .extend(guilty.map(|cause| ((*cause).to_owned(), 1)));
+                    .extend(suspected.map(|cause| ((*cause).to_owned(), 1)));
             }
         }
         self.all.merge(&news);
@@ -326,15 +326,15 @@ impl Chooser {
         let (missed, struck) = rare.map(Covered::tries).fold((0, 0), |sum, tries| {
             (sum.0 + tries.not_reached, sum.1 + tries.struck)
         });
-        self.flukes = missed.saturating_sub(struck);
+        self.excess_misses = missed.saturating_sub(struck);
     }
 
     fn is_rare(&self, covered: &Covered) -> bool {
-        covered.seen <= self.ground.nodes as u64
+        covered.seen <= self.cluster.nodes as u64
     }
 
     fn may_strike(&self, cue: &Cue) -> bool {
-        let (files, logs) = self.ground.sees;
+        let (files, logs) = self.cluster.sees;
         (if cue.file.is_some() { files } else { logs })
             && !self.options.avoid.contains(&cue.moment())
     }
@@ -346,10 +346,10 @@ impl Chooser {
 
     /// Returns a queued episode with its second strike.
     fn second(&mut self) -> Option<EpisodePlan> {
-        if !self.rng.random_bool(SECONDS) {
+        if !self.rng.random_bool(SECOND_STRIKE_SHARE) {
             return None;
         }
-        let (mut rng, costs) = (self.fork(), Costs::of(&self.all, self.ground.nodes));
+        let (mut rng, costs) = (self.fork(), Costs::of(&self.all, self.cluster.nodes));
         let queued = self.queue.iter().enumerate();
         let (at, (_, way)) = queued
             .filter_map(|(at, (_, cue))| {
@@ -357,16 +357,16 @@ impl Chooser {
             })
             .min_by(|a, b| a.1.0.total_cmp(&b.1.0))?;
         let way = way.clone();
-        let (mut plot, cue) = self.queue.remove(at)?;
-        plot.strikes.truncate(1);
-        plot.strikes.push(self.strike(cue, &way, false));
-        Some(plot)
+        let (mut plan, cue) = self.queue.remove(at)?;
+        plan.strikes.truncate(1);
+        plan.strikes.push(self.strike(cue, &way, false));
+        Some(plan)
     }
 
     /// Returns an episode that strikes at the pair of moment and way that was tried least. With `only`, the moment has that cause.
     /// With `crashes`, the way is a crash, and the moment is not one of a start.
     fn least_tried(&mut self, only: Option<&str>, crashes: bool) -> Option<EpisodePlan> {
-        let (mut rng, costs) = (self.fork(), Costs::of(&self.all, self.ground.nodes));
+        let (mut rng, costs) = (self.fork(), Costs::of(&self.all, self.cluster.nodes));
         let cues = self.all.moments.keys().filter_map(|moment| Cue::of(moment));
         let at_logs = rng.random_bool(AT_LOGS);
         let cues = cues.filter(|cue| self.may_strike(cue) && !(crashes && cue.phase.is_some()));
@@ -391,13 +391,13 @@ impl Chooser {
         let (way, cause) = (way.clone(), cause.to_owned());
         let strike = self.strike(cue, &way, share > 0.7 && cause != IDLE);
         let mut opening = self.opening(&cause);
-        if let (Some(leader), Opening::Together(blows)) = (&strike.cue.node, &mut opening) {
+        if let (Some(leader), Opening::Together(injections)) = (&strike.cue.node, &mut opening) {
             // A chore must be done where the trap is.
-            for blow in blows
+            for injection in injections
                 .iter_mut()
-                .filter(|blow| blow.fault.kind() == Kind::Maintenance)
+                .filter(|injection| injection.fault.kind() == Kind::Maintenance)
             {
-                blow.fault = blow.fault.aimed([leader]);
+                injection.fault = injection.fault.aimed([leader]);
             }
         }
         Some(EpisodePlan {
@@ -416,7 +416,7 @@ impl Chooser {
     ) -> Option<(f64, &NamedFault)> {
         let covered = self.all.moments.get(&cue.moment())?;
         let doubt = match self.is_rare(covered) {
-            true => self.flukes as f64,
+            true => self.excess_misses as f64,
             false => 0.0,
         };
         let ways = self.ways.iter().filter(|way| !crashes || way.crashes());
@@ -465,7 +465,7 @@ impl Chooser {
             .moments
             .get(&cue.moment())
             .map_or(0, |covered: &Covered| covered.seen);
-        let each = (seen as f64 / self.ground.nodes as f64).max(0.5);
+        let each = (seen as f64 / self.cluster.nodes as f64).max(0.5);
         let usual = each / self.run.episodes.len().max(1) as f64;
         let nth = match usual >= 2.0 && self.rng.random_bool(0.6) {
             true => self.rng.random_range(1..=usual.min(50.0) as u64),
@@ -481,7 +481,7 @@ impl Chooser {
             .last()
             .map_or(Nanos(0), |last| last.until)
             .since(Nanos(0));
-        let patience = match is_prompt {
+        let timeout = match is_prompt {
             true => Duration::from_millis(500),
             false => elapsed
                 .mul_f64(2.0 * nth as f64 / each)
@@ -490,7 +490,7 @@ impl Chooser {
         let mut aims = way.fault.aims();
         if aims.is_empty() {
             aims = vec![THERE.to_owned(); 3];
-            aims.extend(self.ground.has_leader.then(|| Aim::Leader.write()));
+            aims.extend(self.cluster.has_leader.then(|| Aim::Leader.write()));
             aims.extend(vec![Aim::All.write(); if way.crashes() { 2 } else { 0 }]);
         }
         // A crash of all nodes has its turn early.
@@ -512,15 +512,15 @@ impl Chooser {
             }
             _ => aim,
         };
-        let mut blow = self.blow(way);
-        (blow.cause, blow.fault) = (way.fault.kind().word().to_owned(), way.fault.aimed([at]));
+        let mut injection = self.injection(way);
+        (injection.cause, injection.fault) = (way.fault.kind().word().to_owned(), way.fault.aimed([at]));
         // A failed sync gives up its data, which shows only when the cache is gone.
         let forgets = way.is_one_error() && cue.op == Some(FileOp::Sync);
         let crashes = self.ways.iter().filter(|it| forgets && it.crashes());
         let crash = crashes
             .min_by_key(|it| it.fault.kind() != Kind::LoseUnsynced)
             .cloned();
-        let then = crash.map(|crash| self.blow(&crash));
+        let then = crash.map(|crash| self.injection(&crash));
         let stalls =
             matches!(&way.fault, FaultSpec::Disk(disk) if disk.how == [crate::Trouble::Stall]);
         let is_work = |it: &&NamedFault| {
@@ -533,12 +533,12 @@ impl Chooser {
         let works = Vec::from_iter(self.causes.iter().filter(is_work).cloned());
         let works = Vec::from_iter(works.sample(&mut self.rng, MEANWHILE));
         Strike {
-            meanwhile: works.into_iter().map(|it| self.blow(it)).collect(),
+            meanwhile: works.into_iter().map(|it| self.injection(it)).collect(),
             then,
             way: way.name.clone(),
             cue,
-            blow,
-            patience,
+            injection,
+            timeout,
         }
     }
 
@@ -558,7 +558,7 @@ impl Chooser {
             let fault = cause.fault.aimed([all]);
             return Opening::Together(vec![Injection {
                 fault,
-                ..self.blow(&cause)
+                ..self.injection(&cause)
             }]);
         }
         let unwatched: Vec<&String> = names
@@ -575,12 +575,12 @@ impl Chooser {
             .or(names.choose(&mut self.rng))
             .map_or(IDLE, String::as_str);
         let mut opening = self.opening(first);
-        if let Opening::Together(blows) = &mut opening {
+        if let Opening::Together(injections) = &mut opening {
             for _ in 0..others {
                 let cause = self.causes.choose(&mut self.rng).cloned();
                 // A second fault of the same kind would mostly be skipped, to keep a majority.
-                let cause = cause.filter(|cause| blows.iter().all(|blow| blow.cause != cause.name));
-                blows.extend(cause.map(|cause| self.blow(&cause)));
+                let cause = cause.filter(|cause| injections.iter().all(|injection| injection.cause != cause.name));
+                injections.extend(cause.map(|cause| self.injection(&cause)));
             }
         }
         opening
@@ -592,27 +592,27 @@ impl Chooser {
         [Kind::Partition, Kind::Kill]
             .into_iter()
             .find_map(of)
-            .filter(|_| self.ground.nodes >= 3)
+            .filter(|_| self.cluster.nodes >= 3)
     }
 
     fn opening(&mut self, cause: &str) -> Opening {
         let Some(cutter) = self.cutter().filter(|_| cause == LAG).cloned() else {
-            let means = self
+            let named = self
                 .causes
                 .iter()
-                .find(|means| means.name == cause)
+                .find(|named| named.name == cause)
                 .cloned();
-            return Opening::Together(means.iter().map(|means| self.blow(means)).collect());
+            return Opening::Together(named.iter().map(|named| self.injection(named)).collect());
         };
         let lasting = Duration::from_millis(self.rng.random_range(4000..8000));
         let cut = Injection {
             lasting,
-            ..self.blow(&cutter)
+            ..self.injection(&cutter)
         };
         let chores = self
             .causes
             .iter()
-            .filter(|means| means.fault.kind() == Kind::Maintenance);
+            .filter(|named| named.fault.kind() == Kind::Maintenance);
         let chores: Vec<NamedFault> = chores.cloned().collect();
         // A chore may bring a snapshot about, but it may also remove what the follower would have tripped over.
         let count = self.rng.random_range(0..=2);
@@ -620,18 +620,18 @@ impl Chooser {
         Opening::Lag(
             Box::new(cut),
             *BEHIND.choose(&mut self.rng).expect("there are distances"),
-            some.into_iter().map(|chore| self.blow(chore)).collect(),
+            some.into_iter().map(|chore| self.injection(chore)).collect(),
         )
     }
 
-    fn blow(&mut self, means: &NamedFault) -> Injection {
+    fn injection(&mut self, named: &NamedFault) -> Injection {
         let (min, max) = (
-            means.lasting.min.as_millis() as u64,
-            means.lasting.max.as_millis() as u64,
+            named.lasting.min.as_millis() as u64,
+            named.lasting.max.as_millis() as u64,
         );
         Injection {
-            cause: means.name.clone(),
-            fault: means.fault.clone(),
+            cause: named.name.clone(),
+            fault: named.fault.clone(),
             seed: self.rng.random(),
             lasting: Duration::from_millis(self.rng.random_range(min..=max)),
         }

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Coverage, Covered, Tries, means::NamedFault};
+use super::{Coverage, Covered, Tries, ways::NamedFault};
 use crate::{Cue, moment::FileOp};
 
 /// What has been done with a kind of file, or with a log line.

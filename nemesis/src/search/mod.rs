@@ -4,7 +4,7 @@
 mod choose;
 mod cost;
 mod coverage;
-mod means;
+mod ways;
 #[cfg(test)]
 mod tests;
 
@@ -13,8 +13,8 @@ use std::path::PathBuf;
 use serde::Deserialize;
 
 pub(crate) use self::{
-    choose::{Chooser, ClusterFacts, EpisodePlan, Injection, Opening, Shown, Strike},
-    means::{LAG, of_chore},
+    choose::{Chooser, ClusterFacts, EpisodePlan, Injection, Opening, EpisodeResult, Strike},
+    ways::{LAG, of_chore},
 };
 pub use self::coverage::{Coverage, Covered, Episode, Tries};
 

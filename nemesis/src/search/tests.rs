@@ -6,7 +6,7 @@ use history::Nanos;
 
 use super::{
     Coverage, Episode, Search,
-    choose::{Chooser, ClusterFacts, EpisodePlan, Opening, Shown},
+    choose::{Chooser, ClusterFacts, EpisodePlan, Opening, EpisodeResult},
 };
 
 const WAL: &str = "sync wal";
@@ -17,16 +17,16 @@ const CLEAN_UP: &str = "remove snap/#.tmp while starting";
 /// Only a follower that has lagged reaches this moment.
 const TRANSFER: &str = "log receiving snapshot";
 /// This moment comes once, and never again.
-const FLUKE: &str = "create lock";
+const ONLY_ONCE: &str = "create lock";
 
 /// Returns what the imagined system shows in an episode.
-fn imagine(plot: &EpisodePlan, number: u64) -> Shown {
+fn imagine(plan: &EpisodePlan, number: u64) -> EpisodeResult {
     let mut seen = BTreeSet::from([WAL]);
-    seen.extend((number == 0).then_some(FLUKE));
-    match &plot.opening {
+    seen.extend((number == 0).then_some(ONLY_ONCE));
+    match &plan.opening {
         Opening::Lag(..) => seen.extend([TRANSFER]),
-        Opening::Together(blows) => {
-            seen.extend(blows.iter().filter_map(|blow| match blow.cause.as_str() {
+        Opening::Together(injections) => {
+            seen.extend(injections.iter().filter_map(|injection| match injection.cause.as_str() {
                 "maintenance snapshot" => Some(SNAPSHOT),
                 "kill" | "lose-unsynced" => Some(REPLAY),
                 _ => None,
@@ -34,13 +34,13 @@ fn imagine(plot: &EpisodePlan, number: u64) -> Shown {
         }
     }
     let mut struck = Vec::new();
-    for strike in &plot.strikes {
+    for strike in &plan.strikes {
         let moment = strike.cue.moment();
         struck.push(seen.contains(moment.as_str()));
         if struck.contains(&false) {
             break;
         }
-        if matches!(strike.blow.cause.as_str(), "kill" | "lose-unsynced") {
+        if matches!(strike.injection.cause.as_str(), "kill" | "lose-unsynced") {
             seen.insert(REPLAY);
             seen.extend((moment == SNAPSHOT).then_some(CLEAN_UP));
         }
@@ -53,7 +53,7 @@ fn imagine(plot: &EpisodePlan, number: u64) -> Shown {
         until: Nanos::from_secs(number + 1),
         ..Episode::default()
     };
-    Shown {
+    EpisodeResult {
         episode,
         struck,
         seen: seen.collect::<BTreeMap<_, _>>(),
@@ -67,7 +67,7 @@ fn search(
     (episodes, seed): (u64, u64),
 ) -> (Vec<EpisodePlan>, Coverage) {
     let chores = vec!["compact".to_owned(), "snapshot".to_owned()];
-    let ground = ClusterFacts {
+    let cluster = ClusterFacts {
         nodes: 3,
         has_leader: true,
         chores,
@@ -77,15 +77,15 @@ fn search(
         options,
         memory.clone(),
         &faults.parse().unwrap(),
-        ground,
+        cluster,
         seed,
     );
-    let plots = (0..episodes).map(|number| {
-        let plot = chooser.next();
-        chooser.learn(&plot, imagine(&plot, number));
-        plot
+    let plans = (0..episodes).map(|number| {
+        let plan = chooser.next();
+        chooser.learn(&plan, imagine(&plan, number));
+        plan
     });
-    (plots.collect(), chooser.run)
+    (plans.collect(), chooser.run)
 }
 
 fn plain(faults: &str, episodes: u64, seed: u64) -> (Vec<EpisodePlan>, Coverage) {
@@ -100,7 +100,7 @@ fn plain(faults: &str, episodes: u64, seed: u64) -> (Vec<EpisodePlan>, Coverage)
 #[test]
 fn every_moment_is_struck_with_its_cause_and_one_that_does_not_come_is_put_off() {
     for seed in 0..20 {
-        let (plots, coverage) = plain("kill,lose-unsynced,maintenance,partition", 150, seed);
+        let (plans, coverage) = plain("kill,lose-unsynced,maintenance,partition", 150, seed);
         for moment in [WAL, SNAPSHOT, REPLAY] {
             for way in ["kill", "power-loss", "lost-names"] {
                 assert!(
@@ -115,24 +115,24 @@ fn every_moment_is_struck_with_its_cause_and_one_that_does_not_come_is_put_off()
             "{seed}: {coverage:?}"
         );
         assert!(
-            tries(FLUKE).not_reached < tries(SNAPSHOT).struck,
+            tries(ONLY_ONCE).not_reached < tries(SNAPSHOT).struck,
             "{seed}: {coverage:?}"
         );
-        assert!(plots.iter().any(|plot| plot.strikes.len() == 2), "{seed}");
-        let nths: BTreeSet<_> = plots
+        assert!(plans.iter().any(|plan| plan.strikes.len() == 2), "{seed}");
+        let nths: BTreeSet<_> = plans
             .iter()
-            .flat_map(|plot| &plot.strikes)
+            .flat_map(|plan| &plan.strikes)
             .map(|strike| strike.cue.nth)
             .collect();
         assert!(nths.len() > 2, "{seed}");
-        let blind = plots.iter().filter(|plot| plot.strikes.is_empty()).count();
+        let blind = plans.iter().filter(|plan| plan.strikes.is_empty()).count();
         assert!((15..55).contains(&blind), "{seed}: {blind}");
     }
 }
 
 #[test]
 fn names_that_never_come_again_do_not_use_up_the_search() {
-    let ground = ClusterFacts {
+    let cluster = ClusterFacts {
         nodes: 1,
         has_leader: false,
         chores: Vec::new(),
@@ -142,16 +142,16 @@ fn names_that_never_come_again_do_not_use_up_the_search() {
         &Search::default(),
         Coverage::default(),
         &"kill".parse().unwrap(),
-        ground,
+        cluster,
         1,
     );
     for number in 0..15 {
-        let plot = chooser.next();
-        let mut shown = imagine(&plot, number);
+        let plan = chooser.next();
+        let mut shown = imagine(&plan, number);
         shown
             .seen
             .extend((0..30).map(|i| (format!("create once-{number}-{i}"), 1)));
-        chooser.learn(&plot, shown);
+        chooser.learn(&plan, shown);
     }
     assert!(chooser.run.moments[WAL].tries().struck > 0);
 }
@@ -166,25 +166,25 @@ fn each_kind_of_file_is_struck_before_any_is_struck_again_and_scratch_files_come
         seen.extend(["create", "remove"].map(|op| (format!("{op} {dir}/probe"), 4)));
     }
     for seed in 0..20 {
-        let ground = ClusterFacts {
+        let cluster = ClusterFacts {
             nodes: 1,
             has_leader: false,
             chores: Vec::new(),
             sees: (true, false),
         };
         let (options, faults) = (Search::default(), "kill".parse().unwrap());
-        let mut chooser = Chooser::new(&options, Coverage::default(), &faults, ground, seed);
+        let mut chooser = Chooser::new(&options, Coverage::default(), &faults, cluster, seed);
         let mut files = Vec::new();
         while files.len() < 9 {
-            let plot = chooser.next();
-            let paths = plot.strikes.iter().filter_map(|it| it.cue.file.as_deref());
+            let plan = chooser.next();
+            let paths = plan.strikes.iter().filter_map(|it| it.cue.file.as_deref());
             files.extend(paths.map(|path| path[2..].to_owned()));
-            let shown = Shown {
-                struck: vec![true; plot.strikes.len()],
+            let shown = EpisodeResult {
+                struck: vec![true; plan.strikes.len()],
                 seen: seen.clone(),
-                ..Shown::default()
+                ..EpisodeResult::default()
             };
-            chooser.learn(&plot, shown);
+            chooser.learn(&plan, shown);
         }
         assert_eq!(BTreeSet::from_iter(&files[..3]).len(), 3, "{files:?}");
         assert!(files.iter().all(|file| file != "probe"), "{files:?}");
@@ -200,7 +200,7 @@ fn a_search_strikes_from_its_second_episode_on_and_watches_only_the_chores_that_
     };
     let (first, memory) = search("kill,maintenance", &options, &Coverage::default(), (6, 1));
     let strikes =
-        |plots: &[EpisodePlan]| Vec::from_iter(plots.iter().map(|it| !it.strikes.is_empty()));
+        |plans: &[EpisodePlan]| Vec::from_iter(plans.iter().map(|it| !it.strikes.is_empty()));
     assert_eq!(strikes(&first), [false, true, false, true, false, true]);
     let (second, _) = search("kill,maintenance", &options, &memory, (4, 1));
     assert_eq!(strikes(&second), [false, true, true, true]);
@@ -209,16 +209,16 @@ fn a_search_strikes_from_its_second_episode_on_and_watches_only_the_chores_that_
 #[test]
 fn each_way_and_a_crash_of_all_nodes_come_early_and_a_crash_at_a_moment_brings_about_a_start() {
     for seed in 0..20 {
-        let (plots, _) = plain("kill,lose-unsynced,disk", 30, seed);
-        let strikes = Vec::from_iter(plots.iter().flat_map(|plot| &plot.strikes));
+        let (plans, _) = plain("kill,lose-unsynced,disk", 30, seed);
+        let strikes = Vec::from_iter(plans.iter().flat_map(|plan| &plan.strikes));
         let early = &strikes[..20];
         let ways = BTreeSet::from_iter(early.iter().map(|it| &it.way));
         assert_eq!(ways.len(), 6, "{seed}: {ways:?}");
         assert!(
-            early.iter().any(|it| it.blow.fault.aims() == ["all"]),
+            early.iter().any(|it| it.injection.fault.aims() == ["all"]),
             "{seed}"
         );
-        let mut firsts = plots.iter().filter_map(|plot| plot.strikes.first());
+        let mut firsts = plans.iter().filter_map(|plan| plan.strikes.first());
         assert!(firsts.all(|it| it.cue.phase.is_none()), "{seed}");
         assert!(strikes.iter().any(|it| it.cue.moment() == REPLAY), "{seed}");
     }
@@ -240,10 +240,10 @@ fn a_follower_that_catches_up_is_watched_once_and_then_struck() {
         lag: 1.0,
         ..Search::default()
     };
-    let (plots, _) = search("partition", &options, &Coverage::default(), (3, 1));
-    assert!(matches!(plots[1].opening, Opening::Lag(..)) && plots[1].strikes.is_empty());
-    assert!(matches!(plots[2].opening, Opening::Lag(..)));
-    assert_eq!(plots[2].strikes[0].cue.moment(), TRANSFER);
+    let (plans, _) = search("partition", &options, &Coverage::default(), (3, 1));
+    assert!(matches!(plans[1].opening, Opening::Lag(..)) && plans[1].strikes.is_empty());
+    assert!(matches!(plans[2].opening, Opening::Lag(..)));
+    assert_eq!(plans[2].strikes[0].cue.moment(), TRANSFER);
 }
 
 #[test]
@@ -260,30 +260,30 @@ fn the_same_seed_gives_the_same_search() {
 
 #[test]
 fn a_search_uses_only_the_given_faults_and_aims() {
-    let (plots, _) = plain("lose-unsynced@leader", 100, 1);
-    for plot in &plots {
-        let Opening::Together(blows) = &plot.opening else {
-            panic!("{plot:?}");
+    let (plans, _) = plain("lose-unsynced@leader", 100, 1);
+    for plan in &plans {
+        let Opening::Together(injections) = &plan.opening else {
+            panic!("{plan:?}");
         };
         assert!(
-            blows
+            injections
                 .iter()
-                .all(|blow| blow.fault.to_string() == "lose-unsynced@leader")
+                .all(|injection| injection.fault.to_string() == "lose-unsynced@leader")
         );
         assert!(
-            plot.strikes
+            plan.strikes
                 .iter()
-                .all(|strike| strike.blow.fault.to_string() == "lose-unsynced@there")
+                .all(|strike| strike.injection.fault.to_string() == "lose-unsynced@there")
         );
     }
-    let is_blackout = |plot: &EpisodePlan| matches!(&plot.opening, Opening::Together(blows) if blows.iter().any(|blow| blow.fault.aims() == ["all"]));
+    let is_blackout = |plan: &EpisodePlan| matches!(&plan.opening, Opening::Together(injections) if injections.iter().any(|injection| injection.fault.aims() == ["all"]));
     assert!(plain("lose-unsynced", 100, 1).0.iter().any(is_blackout));
     for faults in ["none", "maintenance", "clock"] {
         assert!(
             plain(faults, 20, 1)
                 .0
                 .iter()
-                .all(|plot| plot.strikes.is_empty())
+                .all(|plan| plan.strikes.is_empty())
         );
     }
 }
@@ -303,11 +303,11 @@ fn a_search_goes_on_from_its_memory_and_avoids_what_it_is_told_to() {
         avoid: vec![SNAPSHOT.to_owned()],
         ..Search::default()
     };
-    let (plots, coverage) = search("kill,maintenance", &options, &memory, (40, 1));
+    let (plans, coverage) = search("kill,maintenance", &options, &memory, (40, 1));
     let struck = |moment: &str| coverage.moments[moment].tries().struck;
     assert_eq!(struck(SNAPSHOT), 0);
     // The worn moment only serves to bring a start about.
-    let mut last = plots.iter().filter_map(|plot| plot.strikes.last());
+    let mut last = plans.iter().filter_map(|plan| plan.strikes.last());
     assert!(last.all(|strike| strike.cue.moment() != WAL));
     assert!(struck(REPLAY) > 0);
 
@@ -320,11 +320,11 @@ fn a_search_goes_on_from_its_memory_and_avoids_what_it_is_told_to() {
 
 #[test]
 fn a_power_failure_follows_a_failed_sync_and_nothing_else() {
-    let (plots, _) = plain("kill,lose-unsynced,disk", 300, 1);
-    let strikes = Vec::from_iter(plots.iter().flat_map(|plot| &plot.strikes));
+    let (plans, _) = plain("kill,lose-unsynced,disk", 300, 1);
+    let strikes = Vec::from_iter(plans.iter().flat_map(|plan| &plan.strikes));
     for strike in &strikes {
         let is_sync = strike.way == "one-error" && strike.cue.moment().starts_with("sync ");
-        let then = strike.then.as_ref().map(|blow| blow.fault.kind().word());
+        let then = strike.then.as_ref().map(|injection| injection.fault.kind().word());
         assert_eq!(then, is_sync.then_some("lose-unsynced"), "{strike:?}");
     }
     assert!(strikes.iter().any(|strike| strike.then.is_some()));

@@ -39,7 +39,7 @@ impl StoryInterpreter<'_> {
         if self.detained.contains_key(&at) {
             return Ok(());
         }
-        let (cluster, system) = self.injector.subject();
+        let (cluster, system) = self.injector.cluster_and_system();
         let node = &cluster.nodes()[at];
         let peers = Vec::from_iter(cluster.nodes().iter().map(|it| it.address.as_str())).join(", ");
         let command = Command::script(DETAIN, [peers, system.client_port(node).to_string()]);
@@ -58,7 +58,7 @@ impl StoryInterpreter<'_> {
         let Some(event) = self.detained.remove(&at) else {
             return Ok(());
         };
-        let remote = self.injector.subject().0.remote(&self.network.names[at]);
+        let remote = self.injector.cluster_and_system().0.remote(&self.network.names[at]);
         let said = remote
             .run(&Command::script(ADMIT, [""; 0]).root())
             .map_err(|e| e.to_string())?;

@@ -13,14 +13,14 @@ use super::{
 use crate::{
     Coverage, Episode, Faults, Injector,
     inject::Positions,
-    search::{Chooser, ClusterFacts, Shown},
+    search::{Chooser, ClusterFacts, EpisodeResult},
 };
 
 /// The time after which an episode no longer repeats a chore that it has done so many times.
-const ENOUGH: (Duration, usize) = (Duration::from_secs(4), 2);
+const CHORE_LIMIT: (Duration, usize) = (Duration::from_secs(4), 2);
 
 /// The state of a story whose episodes are drawn.
-pub(super) struct Drawn {
+pub(super) struct DrawnEpisodes {
     pub(super) episode_generator: EpisodeGenerator,
     /// The beginning of the present episode, and the number of its first fault.
     began: Option<(Nanos, u32)>,
@@ -33,7 +33,7 @@ pub(super) struct Drawn {
     logs: BTreeMap<String, Positions>,
 }
 
-impl Drawn {
+impl DrawnEpisodes {
     pub(super) fn new(
         injector: &Injector,
         walk: &Walk,
@@ -41,7 +41,7 @@ impl Drawn {
         groups: &Groups,
         has_switch: bool,
     ) -> Result<Self, String> {
-        let cluster = injector.subject().0;
+        let cluster = injector.cluster_and_system().0;
         let may_retry = |it: &Tactic| matches!(it, Tactic::All | Tactic::Retry);
         let mut logs = BTreeMap::new();
         let chooser = match &walk.moments {
@@ -63,7 +63,7 @@ impl Drawn {
             }
             _ => None,
         };
-        let means = Available {
+        let available = Available {
             kinds: faults.kinds(),
             chores: chores(injector, faults),
             nodes: cluster.nodes().iter().map(|it| it.name.clone()).collect(),
@@ -75,7 +75,7 @@ impl Drawn {
                 && super::delayed_request::can_detain(cluster),
         };
         Ok(Self {
-            episode_generator: EpisodeGenerator::new(walk, means, chooser, seed)?,
+            episode_generator: EpisodeGenerator::new(walk, available, chooser, seed)?,
             began: None,
             struck: Vec::new(),
             unreached: Vec::new(),
@@ -99,7 +99,7 @@ impl Drawn {
 
 /// Returns the chores that may be drawn, each with the nodes that have it.
 fn chores(injector: &Injector, faults: &Faults) -> Vec<Chore> {
-    let (cluster, system) = injector.subject();
+    let (cluster, system) = injector.cluster_and_system();
     let Some(administration) = system.administration() else {
         return Vec::new();
     };
@@ -148,8 +148,8 @@ impl StoryInterpreter<'_> {
         };
         let done = drawn.chores.iter().filter(|it| **it == step.verb).count();
         drawn.chores.push(step.verb.clone());
-        let is_late = (drawn.began).is_some_and(|it| self.injector.now().since(it.0) > ENOUGH.0);
-        is_late && done >= ENOUGH.1 && self.due.front().is_some_and(|it| it.moment.is_none())
+        let is_late = (drawn.began).is_some_and(|it| self.injector.now().since(it.0) > CHORE_LIMIT.0);
+        is_late && done >= CHORE_LIMIT.1 && self.due.front().is_some_and(|it| it.moment.is_none())
     }
 
     /// Learns from the present episode. One that `is_done` does not come again in a tour, even if it has ended with a finding.
@@ -166,7 +166,7 @@ impl StoryInterpreter<'_> {
             .is_some()
             .then(|| self.injector.survey(&mut drawn.logs));
         let faults = (first..self.network.numbered()).map(FaultId);
-        let shown = Shown {
+        let shown = EpisodeResult {
             episode: Episode {
                 from,
                 until: self.injector.now(),

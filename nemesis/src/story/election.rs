@@ -12,12 +12,12 @@ use super::{
 use crate::switch::Rule;
 
 /// The number of failover times for which an election is awaited.
-const PATIENCE: u32 = 4;
+const ELECTION_FAILOVERS: u32 = 4;
 
 impl StoryInterpreter<'_> {
     /// Asks which nodes in focus claim to lead. The answer may take long, because a node is paused or has no majority.
     fn ask(&self) -> Option<mpsc::Receiver<Vec<usize>>> {
-        let (cluster, system) = self.injector.subject();
+        let (cluster, system) = self.injector.cluster_and_system();
         system.primaries()?;
         let (cluster, system, (tell, told)) =
             (cluster.clone(), Arc::clone(system), mpsc::channel());
@@ -41,10 +41,10 @@ impl StoryInterpreter<'_> {
 
     /// Finds the leader among these nodes, if the system names one.
     pub(super) fn find_leader(&mut self, among: &[usize]) -> Option<usize> {
-        let until = Instant::now() + self.failover() * PATIENCE;
+        let until = Instant::now() + self.failover() * ELECTION_FAILOVERS;
         while let Some(told) = self.ask().filter(|_| self.goes_on(until)) {
             let mut said = told
-                .recv_timeout(self.failover() * PATIENCE)
+                .recv_timeout(self.failover() * ELECTION_FAILOVERS)
                 .unwrap_or_default();
             said.retain(|at| among.contains(at));
             // Of several, the last one that was known has probably been replaced.
@@ -52,7 +52,7 @@ impl StoryInterpreter<'_> {
             if let Some(&leader) = said.iter().min_by_key(rank) {
                 let is_news = self.is_news(leader, &said);
                 (self.known, self.claims) = (said.clone(), said);
-                return Some(self.crown(leader, is_news));
+                return Some(self.set_leader(leader, is_news));
             }
             self.sleep(self.failover() / 10);
         }
@@ -68,15 +68,15 @@ impl StoryInterpreter<'_> {
     /// has gone to the old leader or to another shard, so this waits up to `within` for the system to name a successor.
     pub fn time_of_failover(&self, nodes: &[usize], began: Instant, within: Duration) -> Duration {
         let written = began.elapsed();
-        let is_heir = |at: &usize| nodes.contains(at) && !self.claims.contains(at);
+        let is_new_leader = |at: &usize| nodes.contains(at) && !self.claims.contains(at);
         while written < FAILOVER.1
-            && nodes.iter().any(is_heir)
+            && nodes.iter().any(is_new_leader)
             && self.goes_on(began + within)
             && let Some(told) = self.ask()
         {
             let said = told.recv_timeout(within).unwrap_or_default();
-            let is_deposed = !said.is_empty() && said.iter().all(|at| nodes.contains(at));
-            if is_deposed || said.iter().any(is_heir) {
+            let was_replaced = !said.is_empty() && said.iter().all(|at| nodes.contains(at));
+            if was_replaced || said.iter().any(is_new_leader) {
                 return began.elapsed();
             }
             self.sleep(FAILOVER.1);
@@ -108,10 +108,10 @@ impl StoryInterpreter<'_> {
             .zip(&before)
             .map(|(at, before)| (reach(at, before), self.draw(), *at));
         let leader = each.max().map_or(0, |it| it.2);
-        self.crown(leader, false)
+        self.set_leader(leader, false)
     }
 
-    fn crown(&mut self, leader: usize, is_reported: bool) -> usize {
+    fn set_leader(&mut self, leader: usize, is_reported: bool) -> usize {
         (self.leader, self.reported) = (Some(leader), is_reported.then_some(leader));
         leader
     }
@@ -130,10 +130,10 @@ impl StoryInterpreter<'_> {
             self.measured(Some(began.elapsed()));
         }
         let leader = match found {
-            Some((leader, is_news)) => self.crown(leader, is_news),
+            Some((leader, is_news)) => self.set_leader(leader, is_news),
             None => {
                 self.network.set(&links, Rule::Open, None);
-                let is_asked = self.injector.subject().1.primaries().is_some();
+                let is_asked = self.injector.cluster_and_system().1.primaries().is_some();
                 self.progress().miss(match is_asked {
                     true => "nobody was elected",
                     false => "the system reports no leader, so no election can be seen",
@@ -175,7 +175,7 @@ impl StoryInterpreter<'_> {
                 .for_each(|it| links.iter().for_each(|link| it.lock().drain(*link, until)))
         };
         let (began, restarts) = (Instant::now(), self.restart_time());
-        let until = began + time * PATIENCE + restarts;
+        let until = began + time * ELECTION_FAILOVERS + restarts;
         while self.goes_on(until) {
             let quiet = Instant::now() + time / 4;
             while self.goes_on(quiet)

@@ -46,7 +46,7 @@ impl Story {
 
 impl Groups {
     pub(super) fn new(injector: &Injector, story: &Story) -> Result<Self, String> {
-        let (cluster, system) = injector.subject();
+        let (cluster, system) = injector.cluster_and_system();
         story
             .mistake(cluster, &**system)
             .map_or(Ok(()), |it| Err(it.1))?;
@@ -90,7 +90,7 @@ impl Groups {
     }
 
     /// Returns whether the nodes of a step would be others in another run, because they lead or own something.
-    pub(super) fn is_fleeting(&self, step: &Step) -> bool {
+    pub(super) fn depends_on_leaders(&self, step: &Step) -> bool {
         step.node
             .iter()
             .chain(&step.others)

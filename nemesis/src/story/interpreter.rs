@@ -13,13 +13,13 @@ use rand_pcg::Pcg64;
 
 use super::{
     Role, Step, StepRecord, Story, Verb,
-    drawn::Drawn,
+    drawn::DrawnEpisodes,
     groups::Groups,
     network::{Network, between},
     node_states::NodeStates,
     quiet::Quiet,
     strikes::ActiveFault,
-    trigger::Waiting,
+    trigger::PendingStep,
 };
 use crate::{
     Faults, Injector, Kind, Progress, Switch,
@@ -35,8 +35,8 @@ pub(super) const FAILOVER: (Duration, Duration) =
     (Duration::from_secs(1), Duration::from_millis(100));
 
 /// The number of failover times for which progress is awaited that nobody has promised, and the least time until one is measured.
-const HOPE: u32 = 6;
-const FIRST_HOPE: Duration = Duration::from_secs(12);
+const FAILOVER_FACTOR: u32 = 6;
+const FIRST_FAILOVER_TIMEOUT: Duration = Duration::from_secs(12);
 
 /// The largest number of pieces that `drip` lets pass on a link.
 const DRIPS: u32 = 10;
@@ -50,7 +50,7 @@ const UNUSED: &str = "no connection has used these links";
 /// What has become of a step.
 pub struct StepOutcome {
     /// The step, as it was taken.
-    pub told: StepRecord,
+    pub record: StepRecord,
     /// The positions of its nodes. There are none if it was not taken.
     pub nodes: Vec<usize>,
     /// Whether it belongs in the record. It does not if it follows by itself, or if it has changed nothing.
@@ -95,12 +95,12 @@ pub struct StoryInterpreter<'a> {
     pub(super) groups: Groups,
     /// The nodes among which a leader is looked for: the group of the present episode.
     pub(super) focus: Vec<usize>,
-    pub(super) drawn: Option<Drawn>,
+    pub(super) drawn: Option<DrawnEpisodes>,
     pub(super) quiet: Option<Quiet>,
     pub(super) due: VecDeque<Step>,
     pub(super) node_states: NodeStates,
     /// The next written step, if it already waits for its moment.
-    pub(super) waiting: Option<Waiting>,
+    pub(super) waiting: Option<PendingStep>,
     /// The node on which the last moment has come.
     pub(super) there: Option<usize>,
     pub(super) leader: Option<usize>,
@@ -144,7 +144,7 @@ impl<'a> StoryInterpreter<'a> {
         let drawn = match story {
             Story::Drawn(walk) if !is_quiet => {
                 let has_switch = network.switch.is_some();
-                Some(Drawn::new(
+                Some(DrawnEpisodes::new(
                     injector,
 walk, &setup,
                     &groups,
@@ -227,7 +227,7 @@ walk, &setup,
     /// Returns a last step of a story in episodes if its last episode has changed the leader, which no next episode will notice.
     pub fn last_change(&mut self) -> Option<StepRecord> {
         self.leader.filter(|_| !self.is_quiet())?;
-        self.injector.subject().1.primaries()?;
+        self.injector.cluster_and_system().1.primaries()?;
         let (before, at) = (self.leader, self.injector.now());
         self.find_leader(&self.running());
         let leader = self.reported.take().filter(|it| Some(*it) != before)?;
@@ -245,10 +245,10 @@ walk, &setup,
     }
 
     /// Returns the time after which a failover is no longer awaited, in a system that may take `recovery` to recover.
-    pub fn hope(&self, recovery: Duration) -> Duration {
+    pub fn failover_timeout(&self, recovery: Duration) -> Duration {
         // A leader with a lease is replaced only when that has run out.
-        let first = FIRST_HOPE.max(recovery * 2 / 3);
-        (self.failover() * HOPE + self.restart_time())
+        let first = FIRST_FAILOVER_TIMEOUT.max(recovery * 2 / 3);
+        (self.failover() * FAILOVER_FACTOR + self.restart_time())
             .max(first * u32::from(self.failovers.is_empty()))
             .min(recovery)
     }
@@ -426,12 +426,12 @@ walk, &setup,
                 true => self.progress().spare(why),
                 false => self.progress().miss(why),
             }
-            let is_vain = among.len() < 2
+            let has_no_effect = among.len() < 2
                 || self
                     .drawn
                     .iter()
                     .any(|it| it.episode_generator.is_leaderless);
-            self.infer(&among, self.failover() / 2 * u32::from(!is_vain))
+            self.infer(&among, self.failover() / 2 * u32::from(!has_no_effect))
         });
         named.extend(among);
         named.retain(|at| self.groups.name(*at) == self.groups.name(leader));
@@ -477,7 +477,7 @@ walk, &setup,
             }
         };
         let nodes = self.nodes(&step, named, &others)?;
-        let written = self.groups.is_fleeting(&step).then(|| step.clone());
+        let written = self.groups.depends_on_leaders(&step).then(|| step.clone());
         let is_named = step.node.is_some()
             || step.role.is_some()
             || matches!(step.verb, Verb::Episode(_) | Verb::Elect);
@@ -524,7 +524,7 @@ impl StoryInterpreter<'_> {
         let owner = self.unfinished.as_ref().filter(|_| is_implied);
         let (owner, has_moment) = (owner.map(|it| it.0.clone()), step.moment.is_some());
         let mut acted = self.perform(step, owner.as_ref())?;
-        let (step, is_taken) = (&acted.told.step, !acted.nodes.is_empty());
+        let (step, is_taken) = (&acted.record.step, !acted.nodes.is_empty());
         acted.is_recorded &= !is_implied;
         if acted.is_recorded && is_taken && self.is_quiet() {
             self.node_states.follow(step);
@@ -533,7 +533,7 @@ impl StoryInterpreter<'_> {
             self.imply().map_err(|why| failed(step, &why))?;
         }
         if self.is_quiet() || step.verb == Verb::Look {
-            self.update_cast();
+            self.update_node_states();
         }
         Ok(acted)
     }
@@ -541,18 +541,18 @@ impl StoryInterpreter<'_> {
     /// Waits for the moment of a step, finds its nodes, sets the trap of the next one, and carries it out.
     fn perform(&mut self, step: Step, owner: Option<&Step>) -> Result<StepOutcome, String> {
         let mut at = self.injector.now();
-        let vain = |step, is_recorded| StepOutcome {
-            told: StepRecord::of(at, step),
+        let not_taken = |step, is_recorded| StepOutcome {
+            record: StepRecord::of(at, step),
             nodes: Vec::new(),
             is_recorded,
         };
-        let (mut waiting, mut sprung) = (None, None);
+        let (mut waiting, mut triggered_at) = (None, None);
         if step.moment.is_some() {
             let Some(ended) = self.await_moment(&step)? else {
                 self.note_strike(false);
-                return Ok(vain(step, false));
+                return Ok(not_taken(step, false));
             };
-            (waiting, sprung) = (Some(ended.0), ended.1);
+            (waiting, triggered_at) = (Some(ended.0), ended.1);
         }
         let aimed = match waiting.as_mut().and_then(|it| it.aimed.take()) {
             None => self.aim(step.clone())?,
@@ -562,17 +562,17 @@ impl StoryInterpreter<'_> {
             if let Some(waiting) = waiting {
                 self.injector.disarm(waiting.trap);
             }
-            return Ok(vain(step, true));
+            return Ok(not_taken(step, true));
         };
-        if let Some(sprung) = &sprung {
-            self.note_strike(sprung.applied.contains(&true));
+        if let Some(triggered_at) = &triggered_at {
+            self.note_strike(triggered_at.applied.contains(&true));
         }
-        let blows = waiting.as_mut().and_then(|it| it.blows.take());
+        let planned_faults = waiting.as_mut().and_then(|it| it.planned_faults.take());
         // A fault during a `look` would pass for a broken node.
         let looks_ahead = owner.is_none() && aimed.step.verb != Verb::Look;
-        let fault = match blows.zip(sprung.as_ref()) {
-            Some(((blows, end), sprung)) => self
-                .enter(&aimed.step, (&blows, &sprung.applied), &end)
+        let fault = match planned_faults.zip(triggered_at.as_ref()) {
+            Some(((planned_faults, end), triggered_at)) => self
+                .enter(&aimed.step, (&planned_faults, &triggered_at.applied), &end)
                 .and_then(|fault| self.look_ahead().map(|()| fault)),
             None if looks_ahead => self.look_ahead().and_then(|()| self.carry_out(&aimed)),
             None => self.carry_out(&aimed),
@@ -580,7 +580,7 @@ impl StoryInterpreter<'_> {
         if let Some(waiting) = waiting {
             self.injector.disarm(waiting.trap);
             aimed.step.moment = Some(Box::new(waiting.cue));
-            at = sprung.map_or_else(|| self.injector.now(), |it| it.at);
+            at = triggered_at.map_or_else(|| self.injector.now(), |it| it.at);
         }
         // A search goes by the health check. The end of the run heals again what has stayed.
         let fault = fault.or_else(|why| self.is_search().then_some(None).ok_or(why));
@@ -596,24 +596,24 @@ impl StoryInterpreter<'_> {
         if let Some(fault) =
             fault.filter(|_| matches!(step.verb, Verb::Inject(_)) && step.role.is_none())
             && matches!(end, Some(Verb::Start | Verb::Resume | Verb::Grow))
-            && !self.groups.is_fleeting(&step)
+            && !self.groups.depends_on_leaders(&step)
             && !self.injector.struck_by(fault).is_empty()
         {
             step.node = Some(self.spell(&self.hit_by(fault)));
         }
-        let is_vain = self.is_quiet() && fault.is_none() && (end.is_some() || is_work(&step.verb));
-        nodes.retain(|_| !is_vain);
+        let has_no_effect = self.is_quiet() && fault.is_none() && (end.is_some() || is_work(&step.verb));
+        nodes.retain(|_| !has_no_effect);
         let leader = self.reported.take();
-        let told = StepRecord {
+        let record = StepRecord {
             fault,
             leader: leader.map(|at| self.name(at)),
             group: leader.and_then(|at| self.groups.name(at)),
             ..StepRecord::of(at, written.unwrap_or(step))
         };
         Ok(StepOutcome {
-            told,
+            record,
             nodes,
-            is_recorded: !is_vain,
+            is_recorded: !has_no_effect,
         })
     }
 
@@ -661,7 +661,7 @@ impl StoryInterpreter<'_> {
             Verb::Settle | Verb::Audit => self.settle()?,
             Verb::Look => self.finish()?,
             Verb::Agree if self.is_search() => {
-                self.await_health(&|| self.waiting.iter().any(Waiting::has_ended))
+                self.await_health(&|| self.waiting.iter().any(PendingStep::has_ended))
             }
             Verb::End(kind) => self.end_kind(*kind)?,
             Verb::Grow if self.removed().iter().all(|at| !nodes.contains(at)) => {
@@ -730,10 +730,10 @@ impl StoryInterpreter<'_> {
                 }
             }
             Verb::Reset => {
-                let told = switch.lock().reset(links, step.is_busiest);
-                match told {
+                let record = switch.lock().reset(links, step.is_busiest);
+                match record {
                     0 => self.progress().miss(UNUSED),
-                    _ => self.network.note_reset(step.to_string(), &ends, told),
+                    _ => self.network.note_reset(step.to_string(), &ends, record),
                 }
             }
             Verb::Strand if switch.lock().strand(links, step.is_busiest) > 0 => {

@@ -1,8 +1,8 @@
 //! The schedule `story`: one step after the other, without steady load. Many bugs need no timing, only an order of events with few writes
 //! between them.
 //!
-//! `step` and `when` have the language. `interpreter` carries out every story, with `strikes` for the faults on nodes, `network`, `detention` and
-//! `election` for the links, and `ambush` for moments.
+//! `step` and `when` have the language. `interpreter` carries out every story, with `strikes` for the faults on nodes, `network`, `delayed_request` and
+//! `election` for the links, and `trigger` for moments.
 //!
 //! A story in *episodes* does not wait between its steps, and `tactics` or `search` draws them for `drawn`. A *quiet* one does: `walk` draws its steps, and `quiet`
 //! expands them with the help of `node_states`, which knows the state of each node.
@@ -265,7 +265,7 @@ impl Story {
 
 /// Returns the names of the chores that a story may draw.
 fn chores(injector: &Injector, faults: &Faults) -> Vec<String> {
-    let (cluster, system) = injector.subject();
+    let (cluster, system) = injector.cluster_and_system();
     let nodes = if cluster.layout().is_empty() {
         &cluster.nodes()[..1]
     } else {

@@ -56,7 +56,7 @@ pub(super) fn between(from: &[usize], to: &[usize]) -> Vec<Link> {
 impl<'a> Network<'a> {
     pub(super) fn new(injector: &'a Injector, switch: Option<Switch>) -> Self {
         let names = injector
-            .subject()
+            .cluster_and_system()
             .0
             .nodes()
             .iter()

@@ -5,7 +5,7 @@ use control::{Group, Layout};
 use super::{Role, Step, Verb};
 
 /// The number of steps for which a node counts as just recovered.
-const LATELY: u32 = 6;
+const RECENT_STEPS: u32 = 6;
 
 pub(super) struct Member {
     pub(super) name: String,
@@ -95,7 +95,7 @@ impl NodeStates {
 
     pub(super) fn has_just_recovered(&self, at: usize) -> bool {
         let returned = self.members[at].returned;
-        returned.is_some_and(|step| self.steps - step <= LATELY)
+        returned.is_some_and(|step| self.steps - step <= RECENT_STEPS)
     }
 
     /// Returns a step with the name and the present role of this node.

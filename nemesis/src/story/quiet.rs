@@ -6,7 +6,7 @@ use super::{Role, Step, Story, Verb, interpreter::StoryInterpreter, walk::Walker
 use crate::{Coverage, Faults, Injector};
 
 /// The number of steps after which a story turns to the leader of another group.
-const TURN: u32 = 12;
+const STEPS_PER_GROUP: u32 = 12;
 
 /// What a quiet story has beyond one in episodes.
 #[derive(Default)]
@@ -32,7 +32,7 @@ impl Quiet {
         faults: &Faults,
         seed: u64,
     ) -> Result<Self, String> {
-        let system = injector.subject().1;
+        let system = injector.cluster_and_system().1;
         for step in story.steps().unwrap_or_default() {
             if step.role.is_some_and(|it| it != Role::There) && system.primaries().is_none() {
                 let name = system.name();
@@ -84,7 +84,7 @@ impl StoryInterpreter<'_> {
             quiet.leaders = self.ask_leaders();
         }
         if let Some(walker) = &mut quiet.walker {
-            let (cluster, system) = self.injector.subject();
+            let (cluster, system) = self.injector.cluster_and_system();
             // Each role has its own chores.
             let is_foreign = |step: &Step| {
                 let (Verb::Chore(name), Some(node), Some(tools)) =
@@ -129,14 +129,14 @@ impl StoryInterpreter<'_> {
         quiet.bound.pop_front()
     }
 
-    /// Tells the cast who leads, and returns all nodes that claim to.
+    /// Notes who leads, and returns all nodes that claim to.
     fn ask_leaders(&mut self) -> Vec<String> {
         let (members, asks) = (&self.node_states.members, self.has_majority());
         let leaders = Vec::from_iter(asks.then(|| self.injector.leading())).concat();
         let mut leading = self.node_states.present();
         leading.retain(|at| leaders.contains(&members[*at].name));
         if !self.groups.scopes.is_one_group() && !leading.is_empty() {
-            let turn = (self.node_states.steps / TURN) as usize % leading.len();
+            let turn = (self.node_states.steps / STEPS_PER_GROUP) as usize % leading.len();
             leading.rotate_left(turn);
             let named = self
                 .due
@@ -148,7 +148,7 @@ impl StoryInterpreter<'_> {
         leaders
     }
 
-    /// Returns whether a written step can be taken node by node. The cast knows only one fault of each node, and no links. And a
+    /// Returns whether a written step can be taken node by node. `NodeStates` knows only one fault of each node, and no links. And a
     /// step that waits for a moment must follow all that may cause it, also in the record.
     fn can_bind(&self, written: &Step) -> bool {
         let is_known = |it: &super::strikes::ActiveFault| {
@@ -216,7 +216,7 @@ impl StoryInterpreter<'_> {
         }
     }
 
-    /// Says which steps follow the last one by themselves. None does while the next one lies in wait, because that may strike any time.
+    /// Says which steps follow the last one by themselves. None does while the next one waits for its moment, because that may strike any time.
     pub(super) fn imply(&mut self) -> Result<(), String> {
         let Some(quiet) = &mut self.quiet else {
             return Ok(());
@@ -235,8 +235,8 @@ impl StoryInterpreter<'_> {
         }
     }
 
-    /// Tells the cast which nodes are down or cut off.
-    pub(super) fn update_cast(&mut self) {
+    /// Notes which nodes are down or cut off.
+    pub(super) fn update_node_states(&mut self) {
         let linked = (self.links()).map(|_| self.connected(&self.playing(None)));
         let replaced = self
             .unfinished

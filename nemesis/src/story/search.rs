@@ -24,15 +24,15 @@ pub(super) fn steps(plan: &EpisodePlan, injector: &Injector) -> Vec<Step> {
     };
     for strike in &plan.strikes {
         let mut cue = strike.cue.clone();
-        cue.within = Some(files::duration::Time(strike.patience));
+        cue.within = Some(files::duration::Time(strike.timeout));
         steps.push(Step {
             moment: Some(Box::new(cue)),
-            ..inject(&strike.blow, None)
+            ..inject(&strike.injection, None)
         });
         steps.extend(overlapping(&strike.meanwhile, Some(Role::There)));
         if let Some(crash) = &strike.then {
             steps.extend([
-                Step::of(Verb::End(Some(strike.blow.fault.kind()))),
+                Step::of(Verb::End(Some(strike.injection.fault.kind()))),
                 Step::of(Verb::Agree),
                 wait(BEFORE_CRASH),
                 inject(crash, Some(Role::There)),
@@ -65,7 +65,7 @@ fn overlapping(all: &[Injection], role: Option<Role>) -> Vec<Step> {
 /// Cuts off a follower until it has missed so many calls, has the leader do chores, and lets the follower return.
 fn lag(cut: &Injection, calls: u32, chores: &[Injection], injector: &Injector) -> Vec<Step> {
     let leaders = injector.leading();
-    let mut nodes = Vec::from_iter(injector.subject().0.nodes().iter().map(|it| &it.name));
+    let mut nodes = Vec::from_iter(injector.cluster_and_system().0.nodes().iter().map(|it| &it.name));
     let turn = cut.seed % nodes.len() as u64;
     nodes.rotate_left(turn as usize);
     nodes.sort_by_key(|name| leaders.contains(name));

@@ -38,9 +38,9 @@ pub(super) struct PlannedFault {
 }
 
 /// Injects faults at once, and returns for each whether it was applied.
-pub(super) fn strike(injector: &Injector, blows: &[PlannedFault]) -> Vec<bool> {
-    at_once(blows, |blow| {
-        let (fault, spec, seed) = (blow.fault, blow.spec.clone(), blow.seed);
+pub(super) fn strike(injector: &Injector, planned_faults: &[PlannedFault]) -> Vec<bool> {
+    at_once(planned_faults, |planned_fault| {
+        let (fault, spec, seed) = (planned_fault.fault, planned_fault.spec.clone(), planned_fault.seed);
         let outcome = injector.carry_out(&NemesisOp::Inject { fault, spec, seed });
         matches!(outcome, Outcome::Ok(_))
     })
@@ -87,7 +87,7 @@ impl StoryInterpreter<'_> {
     }
 
     /// Returns the faults of a step: one for each of these nodes, or a single one whose nodes the injector chooses.
-    pub(super) fn blows(&mut self, step: &Step, nodes: Option<&[usize]>) -> Vec<PlannedFault> {
+    pub(super) fn planned_faults(&mut self, step: &Step, nodes: Option<&[usize]>) -> Vec<PlannedFault> {
         let aims = match nodes {
             Some(nodes) if !matches!(step.verb, Verb::Inject(_)) => {
                 Vec::from_iter((nodes.iter()).map(|at| (Some(*at), Some(self.name(*at)))))
@@ -122,17 +122,17 @@ impl StoryInterpreter<'_> {
         free.retain(|at| {
             !self.is_under(end, *at) && (*end == Verb::Restore || running.contains(at))
         });
-        let blows = self.blows(step, Some(&free));
+        let planned_faults = self.planned_faults(step, Some(&free));
         // A paused server that is passed over outlives its kill.
         let is_passed_over = |at: &usize| !free.contains(at) && !self.is_under(end, *at);
         if !matches!(step.verb, Verb::Inject(_))
-            && (blows.is_empty() || *end == Verb::Start && nodes.iter().any(is_passed_over))
+            && (planned_faults.is_empty() || *end == Verb::Start && nodes.iter().any(is_passed_over))
         {
             self.progress()
                 .miss("a node was still under an earlier fault");
         }
-        let applied = strike(self.injector, &blows);
-        self.enter(step, (&blows, &applied), end)
+        let applied = strike(self.injector, &planned_faults);
+        self.enter(step, (&planned_faults, &applied), end)
     }
 
     /// Takes note of the faults of a step, and clears away those that were not applied. Returns the first. In a quiet story, that is
@@ -140,34 +140,34 @@ impl StoryInterpreter<'_> {
     pub(super) fn enter(
         &mut self,
         step: &Step,
-        (blows, applied): (&[PlannedFault], &[bool]),
+        (planned_faults, applied): (&[PlannedFault], &[bool]),
         end: &Verb,
     ) -> Result<Option<FaultId>, String> {
         let progress = self.progress();
-        (blows.iter()).for_each(|it| progress.order(progress.current(), it.fault));
+        (planned_faults.iter()).for_each(|it| progress.order(progress.current(), it.fault));
         let (mut first, is_injected) = (None, matches!(step.verb, Verb::Inject(_)));
-        for (blow, is_applied) in blows.iter().zip(applied) {
-            first = first.or((*is_applied || !self.is_quiet()).then_some(blow.fault));
+        for (planned_fault, is_applied) in planned_faults.iter().zip(applied) {
+            first = first.or((*is_applied || !self.is_quiet()).then_some(planned_fault.fault));
             if !is_applied {
-                heal(self.injector, blow.fault)?;
+                heal(self.injector, planned_fault.fault)?;
                 continue;
             }
             if let Some(lasting) = step.lasting {
                 let lasting = lasting.of(self.failover());
-                self.in_background(blow.spec.kind(), blow.fault, lasting, |_| true);
+                self.in_background(planned_fault.spec.kind(), planned_fault.fault, lasting, |_| true);
                 continue;
             }
-            let nodes = match blow.node.or(self.there.filter(|_| !is_injected)) {
+            let nodes = match planned_fault.node.or(self.there.filter(|_| !is_injected)) {
                 Some(node) => vec![node],
-                None => self.hit_by(blow.fault),
+                None => self.hit_by(planned_fault.fault),
             };
             // In a ring, no node is more cut off than another.
             let is_even = is_injected && *end == Verb::Heal && nodes.len() == self.size();
             self.lasting.extend(nodes.iter().map(|node| ActiveFault {
                 end: end.clone(),
                 node: *node,
-                fault: blow.fault,
-                kind: blow.spec.kind(),
+                fault: planned_fault.fault,
+                kind: planned_fault.spec.kind(),
                 is_away: *end != Verb::Restore && !is_even,
                 is_injected,
             }));

@@ -21,12 +21,12 @@ use rand::{RngExt as _, SeedableRng as _, seq::SliceRandom as _};
 use rand_pcg::Pcg64;
 use serde::{Deserialize, Serialize};
 
-use self::{Want::*, tour::Stop};
+use self::{Requirement::*, tour::Stop};
 pub(super) use self::{moments::for_moments, operator::Chore};
 use super::{Step, Verb, Walk};
 use crate::{
     Kind,
-    search::{Chooser, EpisodePlan, Shown},
+    search::{Chooser, EpisodePlan, EpisodeResult},
 };
 
 /// A kind of episode.
@@ -89,7 +89,7 @@ pub(crate) enum Tactic {
 
 /// What a tactic needs.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Want {
+enum Requirement {
     /// So many nodes in its group, and partitions.
     Peers(usize),
     Fault(Kind),
@@ -104,7 +104,7 @@ enum Want {
 }
 
 /// A tactic with its name, how often it comes in a round, and what it needs.
-type Row = (Tactic, &'static str, usize, &'static [Want]);
+type Row = (Tactic, &'static str, usize, &'static [Requirement]);
 
 const PLAIN: Row = (Tactic::Plain, "plain", 1, &[Peers(2)]);
 const RANDOM: Row = (Tactic::Random, "random", 2, &[]);
@@ -155,7 +155,7 @@ pub(super) struct Available {
 
 pub(super) struct EpisodeGenerator {
     options: Walk,
-    means: Available,
+    available: Available,
     pub(super) chooser: Option<Chooser>,
     /// Whether the system has kept a leader that was cut off, so that only a crash can replace it.
     pub(super) must_crash: bool,
@@ -173,7 +173,7 @@ pub(super) struct EpisodeGenerator {
     drawn: usize,
     steps: Vec<Step>,
     /// The episode, as the chooser of moments sees it.
-    plot: Option<EpisodePlan>,
+    plan: Option<EpisodePlan>,
     /// The choices that each caller of [`pick`](Self::pick) has not had yet.
     bags: BTreeMap<(&'static Location<'static>, usize), Vec<usize>>,
     rng: Pcg64,
@@ -182,24 +182,24 @@ pub(super) struct EpisodeGenerator {
 impl EpisodeGenerator {
     pub(super) fn new(
         options: &Walk,
-        means: Available,
+        available: Available,
         chooser: Option<Chooser>,
         seed: u64,
     ) -> Result<Self, String> {
-        let led = means
+        let led = available
             .groups
             .iter()
             .filter(|it| it.has_leader && it.nodes.len() > 1);
         let mut all = Self {
             options: options.clone(),
             has_several_leaders: led.count() > 1,
-            names: means
+            names: available
                 .arenas
                 .iter()
                 .max_by_key(|it| it.len())
                 .cloned()
                 .unwrap_or_default(),
-            means,
+            available,
             chooser,
             must_crash: false,
             is_leaderless: false,
@@ -208,14 +208,14 @@ impl EpisodeGenerator {
             tour: Default::default(),
             drawn: 0,
             steps: Vec::new(),
-            plot: None,
+            plan: None,
             bags: BTreeMap::new(),
             rng: Pcg64::seed_from_u64(seed),
         };
         for row @ (tactic, name, _, wants) in ROUND {
             // A group that is too small makes do with the first tactic.
-            let lacks = |want: &Want| match want {
-                Peers(least) if all.means.nodes.len() >= *least => {
+            let lacks = |want: &Requirement| match want {
+                Peers(least) if all.available.nodes.len() >= *least => {
                     all.lacks(Fault(Kind::Partition))
                 }
                 _ => all.lacks(*want),
@@ -236,7 +236,7 @@ impl EpisodeGenerator {
     }
 
     /// Says what is missing for a tactic to play in the present group.
-    fn lacks(&self, want: Want) -> Option<String> {
+    fn lacks(&self, want: Requirement) -> Option<String> {
         let (has, what) = match want {
             Peers(least) => (
                 self.names.len() >= least && self.has(Kind::Partition),
@@ -244,10 +244,10 @@ impl EpisodeGenerator {
             ),
             Fault(kind) => (self.has(kind), format!("the fault {kind}")),
             Switch => (
-                self.means.has_switch,
+                self.available.has_switch,
                 "a lab of its own, such as --lab 3".into(),
             ),
-            Detention => (self.means.can_detain, "nftables on the nodes".into()),
+            Detention => (self.available.can_detain, "nftables on the nodes".into()),
             Operator => (
                 !self.operations().is_empty(),
                 "the fault maintenance, move-leader or membership".into(),
@@ -267,7 +267,7 @@ impl EpisodeGenerator {
     }
 
     fn has(&self, kind: Kind) -> bool {
-        self.means.kinds.contains(&kind)
+        self.available.kinds.contains(&kind)
     }
 
     /// Returns whether a leader may have been replaced by now, and may still claim to lead.
@@ -278,9 +278,9 @@ impl EpisodeGenerator {
     /// Returns how often a tactic comes in a round on this system.
     fn times(&self, (tactic, _, usual, _): &Row) -> usize {
         // A slow write after the first cut does not prove that there is a leader.
-        let is_led = !self.is_leaderless && self.means.groups.iter().any(|it| it.has_leader);
+        let is_led = !self.is_leaderless && self.available.groups.iter().any(|it| it.has_leader);
         // Peers that elect a leader among themselves go wrong mostly by what arrives when.
-        let elects = is_led && self.lacks(Election).is_none() && self.means.groups.len() == 1;
+        let elects = is_led && self.lacks(Election).is_none() && self.available.groups.len() == 1;
         let factor = match tactic {
             Tactic::Chain
             | Tactic::Late
@@ -294,9 +294,9 @@ impl EpisodeGenerator {
                 3
             }
             Tactic::Behind if elects => 2,
-            Tactic::Moment if elects || self.means.nodes.len() == 1 => 3,
+            Tactic::Moment if elects || self.available.nodes.len() == 1 => 3,
             // The third node of these may then have any of the other roles.
-            Tactic::Stale | Tactic::Rejoin if self.means.groups.len() > 1 => 3,
+            Tactic::Stale | Tactic::Rejoin if self.available.groups.len() > 1 => 3,
             Tactic::Commits if self.has_several_leaders => 24,
             Tactic::Routine if self.has(Kind::Upgrade) => 6,
             Tactic::Plain if self.must_crash => 4,
@@ -346,7 +346,7 @@ impl EpisodeGenerator {
 
     /// Returns the nodes that are not in the present group.
     fn outsiders(&self) -> Vec<String> {
-        let all = self.means.nodes.iter();
+        let all = self.available.nodes.iter();
         all.filter(|it| !self.names.contains(it)).cloned().collect()
     }
 
@@ -358,13 +358,13 @@ impl EpisodeGenerator {
     pub(super) fn next_plan(&mut self) -> Option<&EpisodePlan> {
         let (most, chooser) = (self.options.moments.as_ref()?.strikes, self.chooser.as_mut()?);
         let goes_on = most.is_none_or(|most| chooser.strikes() < most);
-        self.plot = goes_on.then(|| chooser.next());
-        self.plot.as_ref()
+        self.plan = goes_on.then(|| chooser.next());
+        self.plan.as_ref()
     }
 
     /// Returns the steps of the next episode. There are none if a tour has ended, and no tactics follow.
     pub(super) fn episode(&mut self) -> Vec<Step> {
-        self.names = self.pick(&self.means.arenas.clone());
+        self.names = self.pick(&self.available.arenas.clone());
         self.drawn += 1;
         let leader = self.names[0].clone();
         // The first episode measures the time by which the others go.
@@ -383,7 +383,7 @@ impl EpisodeGenerator {
             if tactic != Tactic::Moment {
                 self.note_causes(
                     tactic == Tactic::Behind,
-                    moments::EPILOGUES * f64::from(!measures),
+                    moments::FINAL_STRIKE_SHARE * f64::from(!measures),
                 );
             }
             if self.steps.iter().all(|it| it.moment.is_none()) {
@@ -433,12 +433,12 @@ impl EpisodeGenerator {
     }
 
     /// Takes note of what the last episode has shown, and whether it `is_done` with.
-    pub(super) fn learn(&mut self, shown: Shown, is_done: bool) {
+    pub(super) fn learn(&mut self, shown: EpisodeResult, is_done: bool) {
         if std::mem::take(&mut self.tour.1) && is_done {
             self.tour.0.pop_front();
         }
-        if let Some((chooser, plot)) = self.chooser.as_mut().zip(self.plot.take()) {
-            chooser.learn(&plot, shown);
+        if let Some((chooser, plan)) = self.chooser.as_mut().zip(self.plan.take()) {
+            chooser.learn(&plan, shown);
         }
     }
 
@@ -453,7 +453,7 @@ impl EpisodeGenerator {
             // Of two words in a row on the load, the later one counts.
             let is_load = |it: &Step| matches!(it.verb, Verb::Load | Verb::Steady | Verb::Quiet);
             self.steps.pop_if(|last| is_load(last) && is_load(&step));
-            if kind.is_none_or(|it| self.has(it)) && (self.means.has_switch || !step.needs_switch())
+            if kind.is_none_or(|it| self.has(it)) && (self.available.has_switch || !step.needs_switch())
             {
                 self.steps.push(step);
             }
@@ -500,9 +500,9 @@ impl EpisodeGenerator {
     }
 
     fn worst_crash(&self, nodes: &str) -> &'static str {
-        let bears = !self.options.one_power_loss
+        let may_lose_power = !self.options.one_power_loss
             || !nodes.contains('+') && self.steps.iter().all(|it| it.verb != Verb::Power);
-        if self.has(Kind::LoseUnsynced) && bears {
+        if self.has(Kind::LoseUnsynced) && may_lose_power {
             "power"
         } else {
             "kill"

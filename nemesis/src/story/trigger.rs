@@ -24,10 +24,10 @@ use crate::{Cue, Kind, TriggeredFault};
 const WITHIN: Time = Time(Duration::from_secs(30));
 
 /// The time for which the nodes are asked at once.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_DURATION: Duration = Duration::from_millis(500);
 
-/// A step that lies in wait.
-pub(super) struct Waiting {
+/// A step whose trap is set.
+pub(super) struct PendingStep {
     /// The number of its trap, which is that of its first fault.
     pub(super) trap: FaultId,
     /// Its moment, with the real names of the nodes.
@@ -35,13 +35,13 @@ pub(super) struct Waiting {
     /// Its nodes, if they had to be known beforehand.
     pub(super) aimed: Option<ResolvedStep>,
     /// The faults that the thread injects, and the verb that ends them.
-    pub(super) blows: Option<(Vec<PlannedFault>, Verb)>,
+    pub(super) planned_faults: Option<(Vec<PlannedFault>, Verb)>,
     /// Whether the thread has begun to inject them.
     pub(super) has_struck: Arc<AtomicBool>,
     watcher: Watcher,
 }
 
-impl Waiting {
+impl PendingStep {
     /// Returns whether the moment has come, or is no longer awaited.
     pub(super) fn has_ended(&self) -> bool {
         self.watcher.thread.iter().all(JoinHandle::is_finished)
@@ -84,27 +84,27 @@ impl StoryInterpreter<'_> {
         if let Some(next) = next.filter(is_possible).cloned()
             && self.waiting.is_none()
         {
-            self.waiting = self.lie_in_wait(&next)?;
+            self.waiting = self.set_trap(&next)?;
         }
         Ok(())
     }
 
     /// Sets the trap of a step. Returns `None` if the step means no node.
-    fn lie_in_wait(&mut self, step: &Step) -> Result<Option<Waiting>, String> {
+    fn set_trap(&mut self, step: &Step) -> Result<Option<PendingStep>, String> {
         let Some(cue) = &step.moment else {
             return Ok(None);
         };
         let injector = Arc::clone(self.injector);
         // Members leave one after the other.
         let end = self.ending(step).filter(|_| step.verb != Verb::Shrink);
-        let (mut aimed, mut blows) = (None, Vec::new());
+        let (mut aimed, mut planned_faults) = (None, Vec::new());
         if end.is_some() && step.role == Some(Role::There) {
-            blows = self.blows(step, None);
+            planned_faults = self.planned_faults(step, None);
         } else if end.is_some() {
             let Some(it) = self.aim(step.clone())? else {
                 return Ok(None);
             };
-            blows = self.blows(&it.step, Some(&it.nodes));
+            planned_faults = self.planned_faults(&it.step, Some(&it.nodes));
             aimed = Some(it);
         }
         let mut cue = Cue::clone(cue);
@@ -119,7 +119,7 @@ impl StoryInterpreter<'_> {
             step.verb,
             Verb::Hold | Verb::Cut | Verb::Strand | Verb::Reset
         );
-        let (trap, ambush) = match blows.first() {
+        let (trap, triggered) = match planned_faults.first() {
             Some(it) => (
                 it.fault,
                 TriggeredFault::new(&cue, &it.spec, Duration::ZERO),
@@ -134,16 +134,16 @@ impl StoryInterpreter<'_> {
                 },
             ),
         };
-        injector.arm(trap, &ambush);
+        injector.arm(trap, &triggered);
         let is_called_off = Arc::new(AtomicBool::new(false));
-        let (is_over, own) = (Arc::clone(&is_called_off), blows.clone());
+        let (is_over, own) = (Arc::clone(&is_called_off), planned_faults.clone());
         let has_struck = Arc::new(AtomicBool::new(false));
         let strikes = Arc::clone(&has_struck);
         let thread = std::thread::spawn(move || {
             loop {
                 // The last look comes after the end, so that a short wait cannot miss what has happened.
                 let is_last = is_over.load(Ordering::Relaxed);
-                if let Some(there) = injector.lurk(trap, LOOK * u32::from(!is_last)) {
+                if let Some(there) = injector.await_trigger(trap, POLL_DURATION * u32::from(!is_last)) {
                     strikes.store(!own.is_empty(), Ordering::Relaxed);
                     let (at, applied) = (injector.now(), strike(&injector, &own));
                     return Some(Triggered { at, there, applied });
@@ -151,14 +151,14 @@ impl StoryInterpreter<'_> {
                     return None;
                 }
                 // A leader that was not known may be known now.
-                injector.arm(trap, &ambush);
+                injector.arm(trap, &triggered);
             }
         });
-        Ok(Some(Waiting {
+        Ok(Some(PendingStep {
             trap,
             cue,
             aimed,
-            blows: end.map(|end| (blows, end)),
+            planned_faults: end.map(|end| (planned_faults, end)),
             has_struck,
             watcher: Watcher {
                 is_called_off,
@@ -171,9 +171,9 @@ impl StoryInterpreter<'_> {
     pub(super) fn await_moment(
         &mut self,
         step: &Step,
-    ) -> Result<Option<(Waiting, Option<Triggered>)>, String> {
+    ) -> Result<Option<(PendingStep, Option<Triggered>)>, String> {
         let waiting = match self.waiting.take() {
-            None => self.lie_in_wait(step)?,
+            None => self.set_trap(step)?,
             waiting => waiting,
         };
         let Some(mut waiting) = waiting else {
@@ -194,11 +194,11 @@ impl StoryInterpreter<'_> {
             std::thread::sleep(POLL_INTERVAL * 2);
         }
         let ended = waiting.watcher.end().unwrap_or(Ok(None));
-        let sprung = ended.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        let triggered_at = ended.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
         let names = &self.network.names;
         self.there =
-            (sprung.as_ref()).and_then(|it| names.iter().position(|name| *name == it.there));
-        if sprung.is_none() {
+            (triggered_at.as_ref()).and_then(|it| names.iter().position(|name| *name == it.there));
+        if triggered_at.is_none() {
             self.injector.disarm(waiting.trap);
             (self.drawn.iter_mut()).for_each(|it| it.unreached.push(waiting.trap));
             let why = format!("its moment did not come within {within}");
@@ -211,7 +211,7 @@ impl StoryInterpreter<'_> {
             }
             self.progress().spare(why + ", so it was taken without");
         }
-        Ok(Some((waiting, sprung)))
+        Ok(Some((waiting, triggered_at)))
     }
 
     /// Removes the trap of a step that the story will not reach. If it has struck, the end of the run heals that.

@@ -101,17 +101,17 @@ impl Walker {
         add("", 2.0 * calls * demands, Step::of(Verb::Write));
 
         // The damage of a node that has just recovered may show only when it leads, and others catch up from it.
-        let is_heir =
+        let is_recovered_follower =
             |at: &usize| node_states.has_just_recovered(*at) && node_states.leader != Some(*at);
-        let has_heir = node_states.present().iter().any(is_heir);
-        let must_elect = has_heir && !self.kinds.contains(&Kind::MoveLeader);
-        let is_teaching = node_states
+        let has_recovered_follower = node_states.present().iter().any(is_recovered_follower);
+        let must_elect = has_recovered_follower && !self.kinds.contains(&Kind::MoveLeader);
+        let recovered_node_leads = node_states
             .leader
             .is_some_and(|at| node_states.has_just_recovered(at));
         for (at, member) in node_states.members.iter().enumerate() {
             if let Some(end) = &member.absent {
                 let whose = if member.is_behind { "behind" } else { "" };
-                let weight = 2.0 * when(is_teaching, 3.0) * when(!serves, 2.0);
+                let weight = 2.0 * when(recovered_node_leads, 3.0) * when(!serves, 2.0);
                 add(whose, weight, node_states.step(end.clone(), at));
                 continue;
             }
@@ -121,14 +121,14 @@ impl Walker {
             );
             let role = if leads { "leader" } else { "follower" };
             let whose = format!("{}{role}", if is_fresh { "recovered " } else { "" });
-            let pupil = when(is_teaching && is_whole && !leads, 2.0);
+            let catch_up_weight = when(recovered_node_leads && is_whole && !leads, 2.0);
             let mates = node_states.mates(at);
             // A system without the promise may need an operator after the loss of its majority.
             let leave = match node_states.can_spare(Some(at)) || mates.len() == 1 && is_whole {
                 true => 1.0,
                 false => only(self.options.majority) * if serves { 0.2 } else { 0.4 },
             };
-            let leave = leave * when(leads && must_elect, 3.0) * pupil;
+            let leave = leave * when(leads && must_elect, 3.0) * catch_up_weight;
             let moves =
                 only(serves && !leads && node_states.leader.is_some_and(|it| mates.contains(&it)));
             let verbs = [
@@ -137,7 +137,7 @@ impl Walker {
                 (Verb::Cut, 0.4 * leave * only(size > 1 && serves)),
                 (
                     Verb::Replace,
-                    0.15 * only(is_whole && mates.len() >= 3) * pupil,
+                    0.15 * only(is_whole && mates.len() >= 3) * catch_up_weight,
                 ),
                 (Verb::Lead, 0.3 * moves * when(is_fresh, 10.0)),
             ];

@@ -17,7 +17,7 @@ pub(super) fn read(text: &str) -> Result<Cue, String> {
             "needs a moment after `on`: log, change, create, first-write, write, sync, rename, remove or truncate".to_owned(),
         );
     }
-    let (subject, rest) = match rest.starts_with('"') {
+    let (cluster_and_system, rest) = match rest.starts_with('"') {
         true => {
             let mut texts = serde_json::Deserializer::from_str(rest).into_iter::<String>();
             let quoted = texts.next().and_then(Result::ok);
@@ -31,10 +31,10 @@ pub(super) fn read(text: &str) -> Result<Cue, String> {
         ..Cue::default()
     };
     match first {
-        LOG if subject.is_empty() => return Err("needs a part of a line after `log`".to_owned()),
-        _ if subject.is_empty() => return Err(format!("needs a file after `{first}`")),
-        LOG => cue.log = Some(subject),
-        _ => cue.file = Some(subject),
+        LOG if cluster_and_system.is_empty() => return Err("needs a part of a line after `log`".to_owned()),
+        _ if cluster_and_system.is_empty() => return Err(format!("needs a file after `{first}`")),
+        LOG => cue.log = Some(cluster_and_system),
+        _ => cue.file = Some(cluster_and_system),
     }
     let mut words = rest.split_whitespace();
     while let Some(key) = words.next() {
@@ -69,19 +69,19 @@ pub(super) fn read(text: &str) -> Result<Cue, String> {
 /// Returns the text that [`read`] takes.
 pub(super) fn write(cue: &Cue) -> String {
     let name = |value: Value| value.as_str().map(str::to_owned);
-    let (first, subject) = match &cue.log {
+    let (first, cluster_and_system) = match &cue.log {
         Some(text) => (LOG.to_owned(), text.as_str()),
         None => (
             name(json!(cue.op)).unwrap_or(CHANGE.to_owned()),
             cue.file.as_deref().unwrap_or_default(),
         ),
     };
-    let subject = match subject.starts_with('"') || subject.contains(char::is_whitespace) {
-        true => json!(subject).to_string(),
-        false => subject.to_owned(),
+    let cluster_and_system = match cluster_and_system.starts_with('"') || cluster_and_system.contains(char::is_whitespace) {
+        true => json!(cluster_and_system).to_string(),
+        false => cluster_and_system.to_owned(),
     };
     let words = [
-        Some(format!("{first} {subject}")),
+        Some(format!("{first} {cluster_and_system}")),
         name(json!(cue.phase)).map(|it| format!("while {it}")),
         cue.nth.map(|it| format!("number {it}")),
         cue.node.as_ref().map(|it| format!("at {it}")),

@@ -17,7 +17,7 @@ use parking_lot::{Mutex, MutexGuard};
 use self::frame::{ACK, FIN, Payload, RST, SYN, Segment, is_after};
 
 /// The number of bytes that a link holds. Further packets are lost.
-const ROOM: usize = 32 << 20;
+const LINK_CAPACITY: usize = 32 << 20;
 
 /// The positions of a sender and a receiver.
 pub(crate) type Link = (usize, usize);
@@ -47,13 +47,13 @@ pub(crate) enum Effect {
 
 /// The switch. Its copies share their state.
 #[derive(Clone)]
-pub struct Switch(Arc<Mutex<Fabric>>);
+pub struct Switch(Arc<Mutex<SwitchState>>);
 
 type Deliver = Box<dyn Fn(usize, &[u8]) + Send>;
 
-pub(crate) struct Fabric {
+pub(crate) struct SwitchState {
     deliver: Deliver,
-    lanes: BTreeMap<Link, Lane>,
+    link_states: BTreeMap<Link, LinkState>,
     flows: BTreeMap<Way, Flow>,
     /// The number of packets that have arrived.
     pub(crate) arrived: u64,
@@ -63,7 +63,7 @@ pub(crate) struct Fabric {
 
 /// The state of a link.
 #[derive(Default)]
-struct Lane {
+struct LinkState {
     rule: Rule,
     /// The number of pieces that may pass although they are held.
     credit: u32,
@@ -110,10 +110,10 @@ fn back(((from, to), [own, other]): Way) -> Way {
 impl Switch {
     /// Returns a switch whose links are open. It calls `deliver` with the position of a node, and a frame for it.
     pub fn new(deliver: impl Fn(usize, &[u8]) + Send + 'static) -> Self {
-        let (lanes, flows) = Default::default();
-        Self(Arc::new(Mutex::new(Fabric {
+        let (link_states, flows) = Default::default();
+        Self(Arc::new(Mutex::new(SwitchState {
             deliver: Box::new(deliver),
-            lanes,
+            link_states,
             flows,
             arrived: 0,
             stopped: 0,
@@ -125,23 +125,23 @@ impl Switch {
         self.lock().take((from, to), frame);
     }
 
-    pub(crate) fn lock(&self) -> MutexGuard<'_, Fabric> {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, SwitchState> {
         self.0.lock()
     }
 }
 
-impl Fabric {
+impl SwitchState {
     fn take(&mut self, link: Link, frame: &[u8]) {
-        let lane = self.lanes.entry(link).or_default();
+        let link_state = self.link_states.entry(link).or_default();
         let segment = match frame::read(frame) {
-            Payload::Notice if lane.rule == Rule::Cut => return,
+            Payload::Notice if link_state.rule == Rule::Cut => return,
             Payload::Local | Payload::Notice => return (self.deliver)(link.1, frame),
             Payload::Datagram => None,
             Payload::Tcp(segment) => Some(segment),
         };
         self.arrived += 1;
-        let (mut is_piece, mut waits) = (true, lane.rule == Rule::Hold);
-        let mut is_lost = lane.rule == Rule::Cut;
+        let (mut is_piece, mut waits) = (true, link_state.rule == Rule::Hold);
+        let mut is_lost = link_state.rule == Rule::Cut;
         if let Some(it) = segment {
             let new = || Flow {
                 end: it.seq,
@@ -162,10 +162,10 @@ impl Fabric {
             waits = flow.is_stranded
                 || (waits || flow.is_held) && (it.length > 0 || closes && flow.waiting > 0);
             // What is sent again already waits.
-            is_lost |= waits && (it.length > 0 && !is_new && flow.waiting > 0 || lane.bytes > ROOM);
+            is_lost |= waits && (it.length > 0 && !is_new && flow.waiting > 0 || link_state.bytes > LINK_CAPACITY);
             if waits
                 && !flow.is_stranded
-                && lane.rule != Rule::Cut
+                && link_state.rule != Rule::Cut
                 && let Some(news) = it.news(&flow.last)
             {
                 (self.deliver)(link.1, &news.frame());
@@ -177,10 +177,10 @@ impl Fabric {
                 flow.end = if is_piece { it.end() } else { flow.end };
             }
         } else {
-            is_lost |= waits && lane.bytes > ROOM;
+            is_lost |= waits && link_state.bytes > LINK_CAPACITY;
         }
-        lane.pieces += u64::from(is_piece);
-        lane.stopped += u64::from(is_lost || waits);
+        link_state.pieces += u64::from(is_piece);
+        link_state.stopped += u64::from(is_lost || waits);
         self.stopped += u64::from(is_lost || waits);
         if is_lost {
             return;
@@ -188,14 +188,14 @@ impl Fabric {
         if !waits {
             return self.pass(link, segment, frame);
         }
-        lane.bytes += frame.len();
-        lane.waiting.push_back(Packet {
+        link_state.bytes += frame.len();
+        link_state.waiting.push_back(Packet {
             number: self.arrived,
             segment,
             is_piece,
             frame: frame.to_vec(),
         });
-        if lane.credit > 0 {
+        if link_state.credit > 0 {
             self.drain(link, 0);
         }
     }
@@ -211,27 +211,27 @@ impl Fabric {
 
     /// Delivers what need not wait on a link, and the held packets up to the number `until`.
     pub(crate) fn drain(&mut self, link: Link, until: u64) {
-        let mut lane = self.lanes.remove(&link).unwrap_or_default();
+        let mut link_state = self.link_states.remove(&link).unwrap_or_default();
         let mut is_first = true;
-        for packet in std::mem::take(&mut lane.waiting) {
+        for packet in std::mem::take(&mut link_state.waiting) {
             let flow = packet
                 .segment
                 .and_then(|it| self.flows.get_mut(&(link, it.ports)));
-            let is_stuck = lane.rule == Rule::Cut || flow.as_ref().is_some_and(|it| it.is_stranded);
-            let is_held = (lane.rule == Rule::Hold || flow.as_ref().is_some_and(|it| it.is_held))
+            let is_stuck = link_state.rule == Rule::Cut || flow.as_ref().is_some_and(|it| it.is_stranded);
+            let is_held = (link_state.rule == Rule::Hold || flow.as_ref().is_some_and(|it| it.is_held))
                 && packet.number > until;
-            if is_stuck || is_held && lane.credit == 0 && (packet.is_piece || !is_first) {
+            if is_stuck || is_held && link_state.credit == 0 && (packet.is_piece || !is_first) {
                 is_first &= is_stuck;
-                lane.waiting.push_back(packet);
+                link_state.waiting.push_back(packet);
                 continue;
             }
             flow.into_iter().for_each(|flow| flow.waiting -= 1);
-            lane.credit -= u32::from(is_held && packet.is_piece);
-            lane.released += u64::from(is_held && packet.is_piece);
-            lane.bytes -= packet.frame.len();
+            link_state.credit -= u32::from(is_held && packet.is_piece);
+            link_state.released += u64::from(is_held && packet.is_piece);
+            link_state.bytes -= packet.frame.len();
             self.pass(link, packet.segment, &packet.frame);
         }
-        self.lanes.insert(link, lane);
+        self.link_states.insert(link, link_state);
     }
 
     /// Gives links a rule, and lets so many pieces pass on each all the same.
@@ -244,8 +244,8 @@ impl Fabric {
             flows.for_each(|(_, flow)| (flow.is_held, flow.is_stranded) = (false, false));
         }
         for link in links {
-            let lane = self.lanes.entry(*link).or_default();
-            (lane.rule, lane.credit) = (rule.unwrap_or(lane.rule), credit);
+            let link_state = self.link_states.entry(*link).or_default();
+            (link_state.rule, link_state.credit) = (rule.unwrap_or(link_state.rule), credit);
             self.drain(*link, 0);
         }
     }
@@ -298,10 +298,10 @@ impl Fabric {
             flow.is_reset = true;
             (self.deliver)(way.0.0, &reset.frame());
             let (link, ports) = back(*way);
-            let lane = self.lanes.entry(link).or_default();
-            lane.waiting
+            let link_state = self.link_states.entry(link).or_default();
+            link_state.waiting
                 .retain(|it| it.segment.is_none_or(|it| it.ports != ports));
-            lane.bytes = lane.waiting.iter().map(|it| it.frame.len()).sum();
+            link_state.bytes = link_state.waiting.iter().map(|it| it.frame.len()).sum();
             self.flows
                 .entry((link, ports))
                 .and_modify(|flow| flow.waiting = 0);
@@ -315,7 +315,7 @@ impl Fabric {
             flow.bytes = 0;
         }
         self.set(
-            &Vec::from_iter(self.lanes.keys().copied()),
+            &Vec::from_iter(self.link_states.keys().copied()),
             Some(Rule::Open),
             0,
         );
@@ -326,16 +326,16 @@ impl Fabric {
     /// Returns the number and the link of the held piece that has waited longest on these links.
     pub(crate) fn oldest(&self, links: &[Link]) -> Option<(u64, Link)> {
         let each = links.iter().filter_map(|link| {
-            let lane = self
-                .lanes
+            let link_state = self
+                .link_states
                 .get(link)
-                .filter(|lane| lane.rule == Rule::Hold)?;
+                .filter(|link_state| link_state.rule == Rule::Hold)?;
             let is_stranded = |it: Segment| {
                 self.flows
                     .get(&(*link, it.ports))
                     .is_some_and(|it| it.is_stranded)
             };
-            let first = lane
+            let first = link_state
                 .waiting
                 .iter()
                 .find(|it| it.is_piece && !it.segment.is_some_and(is_stranded))?;
@@ -346,16 +346,16 @@ impl Fabric {
 
     /// Returns how often these links together have had an effect.
     pub(crate) fn count(&self, links: &[Link], effect: Effect) -> u64 {
-        let lanes = links.iter().filter_map(|it| self.lanes.get(it));
-        let of = |lane: &Lane| match effect {
-            Effect::Stopped => lane.stopped,
-            Effect::Released => lane.released,
+        let link_states = links.iter().filter_map(|it| self.link_states.get(it));
+        let of = |link_state: &LinkState| match effect {
+            Effect::Stopped => link_state.stopped,
+            Effect::Released => link_state.released,
         };
-        lanes.map(of).sum()
+        link_states.map(of).sum()
     }
 
     /// Returns the number of pieces that were sent on a link.
     pub(crate) fn pieces(&self, link: Link) -> u64 {
-        self.lanes.get(&link).map_or(0, |lane| lane.pieces)
+        self.link_states.get(&link).map_or(0, |link_state| link_state.pieces)
     }
 }

@@ -1,4 +1,4 @@
-//! Keeps a plan whose commands contain secrets. The ledger is in the run's directory, which people share, so it has the plan without
+//! Keeps a plan whose commands contain secrets. The undo log is in the run's directory, which people share, so it has the plan without
 //! them. But the undo needs them. So while the fault is in force, the whole plan is in a file that only this user can read.
 
 use std::{
@@ -27,23 +27,23 @@ pub(super) fn keep(plan: &[u8]) -> io::Result<PathBuf> {
     Ok(path)
 }
 
-/// Returns whether [`keep`] wrote this file for the owner of the ledger, or for root. Anybody can create files in that directory.
-fn is_ours(path: &Path, ledger: &Path) -> bool {
+/// Returns whether [`keep`] wrote this file for the owner of the undo log, or for root. Anybody can create files in that directory.
+fn is_ours(path: &Path, undo_log: &Path) -> bool {
     let named = |name: &std::ffi::OsStr| name.as_encoded_bytes().starts_with(PREFIX.as_bytes());
-    let owner = fs::metadata(ledger).map_or(0, |about| about.uid());
+    let owner = fs::metadata(undo_log).map_or(0, |about| about.uid());
     let is_private = |about: fs::Metadata| about.is_file() && [0, owner].contains(&about.uid());
     path.file_name().is_some_and(named) && fs::symlink_metadata(path).is_ok_and(is_private)
 }
 
 /// Reads a plan. Returns `None` if the file is gone, or if this user cannot read it.
-pub(super) fn read(path: &Path, ledger: &Path) -> Option<Plan> {
-    let bytes = is_ours(path, ledger).then(|| fs::read(path))?.ok()?;
+pub(super) fn read(path: &Path, undo_log: &Path) -> Option<Plan> {
+    let bytes = is_ours(path, undo_log).then(|| fs::read(path))?.ok()?;
     serde_json::from_slice(&bytes).ok()
 }
 
 /// Removes a plan whose undos have all run.
-pub(super) fn remove(path: &Path, ledger: &Path) {
-    if is_ours(path, ledger) {
+pub(super) fn remove(path: &Path, undo_log: &Path) {
+    if is_ours(path, undo_log) {
         // If the file stays, it is still private.
         let _ = fs::remove_file(path);
     }

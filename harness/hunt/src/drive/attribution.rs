@@ -19,11 +19,11 @@ use crate::{
 };
 
 /// The number of tries without the conditions or a verdict after which no further one is made.
-const VAIN: u32 = 2;
+const MOST_USELESS_TRIES: u32 = 2;
 
 /// What the tries with the conditions of a bug have shown.
 #[derive(Debug, PartialEq, Eq)]
-enum Answer {
+enum ConditionsResult {
     Suffice,
     /// The finding comes again with all its faults, and not with those conditions.
     FallShort,
@@ -35,23 +35,23 @@ enum Answer {
 }
 
 /// Tries the conditions alone, at most so many times. The whole run is tried in turn, for the rate that gives their misses a meaning.
-fn inquire<R>(
+fn try_conditions<R>(
     (alone, whole): (&R, &R),
     most: u32,
     mut shows: impl FnMut(&R) -> Result<Option<bool>, Failure>,
-) -> Result<Answer, Failure> {
+) -> Result<ConditionsResult, Failure> {
     let (mut misses, mut rate) = (0, Rate::default());
     for round in 1..=most {
         match shows(alone)? {
-            Some(true) => return Ok(Answer::Suffice),
+            Some(true) => return Ok(ConditionsResult::Suffice),
             Some(false) => misses += 1,
             None => {}
         }
-        if misses == 0 && round >= VAIN {
+        if misses == 0 && round >= MOST_USELESS_TRIES {
             break;
         }
         if rate.hits > 0 && misses >= rate.enough(RISK) {
-            return Ok(Answer::FallShort);
+            return Ok(ConditionsResult::FallShort);
         }
         if round < most
             && let Some(hit) = shows(whole)?
@@ -60,12 +60,12 @@ fn inquire<R>(
         }
     }
     Ok(match rate {
-        _ if misses == 0 => Answer::Untried,
+        _ if misses == 0 => ConditionsResult::Untried,
         Rate {
             hits: 0,
             tries: 2..,
-        } => Answer::TooRare,
-        _ => Answer::Open,
+        } => ConditionsResult::TooRare,
+        _ => ConditionsResult::Open,
     })
 }
 
@@ -115,11 +115,11 @@ impl Hunter<'_> {
                 self.try_alone(job, (&whole, &symptom.seen), &suspect, most)
             });
             match answer {
-                Ok(Answer::Suffice) => {
+                Ok(ConditionsResult::Suffice) => {
                     symptom.bug = Some((suspect.id, suspect.cause));
                     break;
                 }
-                Ok(Answer::FallShort) => symptom.unlike.push(suspect.id),
+                Ok(ConditionsResult::FallShort) => symptom.unlike.push(suspect.id),
                 Err(failure) if !self.disposable => return Err(failure),
                 // The finding keeps an entry of its own, whose examination reports an error.
                 _ => {}
@@ -134,7 +134,7 @@ impl Hunter<'_> {
         (whole, seen): (&Replay, &Sighting),
         suspect: &Suspect,
         most: u32,
-    ) -> Result<Answer, Failure> {
+    ) -> Result<ConditionsResult, Failure> {
         let Suspect {
             cause, is_there, ..
         } = suspect;
@@ -146,16 +146,16 @@ impl Hunter<'_> {
         // of a live run that had a narrow cause, and its rate would then give no meaning to the misses of the conditions alone.
         match (is_state, had_all) {
             (_, true) if *is_there && suspect.is_accepted && (is_state || cause.is_narrow()) => {
-                return Ok(Answer::Suffice);
+                return Ok(ConditionsResult::Suffice);
             }
-            (true, _) if !had_all || !suspect.is_accepted => return Ok(Answer::Open),
+            (true, _) if !had_all || !suspect.is_accepted => return Ok(ConditionsResult::Open),
             _ => {}
         }
         // A power loss that undoes the end of a danger leaves what a kill within it does, though no line of the script is that kill.
         let is_explained = suspect.is_accepted && cause.explains(seen.cause(), &seen.had);
         let untried = match had_all && *is_there || is_explained {
-            true => Answer::Suffice,
-            false => Answer::Open,
+            true => ConditionsResult::Suffice,
+            false => ConditionsResult::Open,
         };
         let Some(alone) = whole.only(cause)? else {
             return Ok(untried);
@@ -164,7 +164,7 @@ impl Hunter<'_> {
             true => self.terms.budget + self.overtime(),
             false => self.state().closing.unwrap_or(self.terms.budget),
         };
-        let answer = inquire((&alone, whole), if is_state { 1 } else { most }, |replay| {
+        let answer = try_conditions((&alone, whole), if is_state { 1 } else { most }, |replay| {
             let (tried, runs) = self.attempt(job, replay, until)?;
             // A fault may have waited in vain for a moment that only another fault brings about.
             let had_conditions = || {
@@ -180,8 +180,8 @@ impl Hunter<'_> {
         })?;
         Ok(match answer {
             // Another run of this hunt, or the server's own words, must then speak for the cause.
-            Answer::TooRare if had_all && (*is_there || cause.is_named()) => Answer::Suffice,
-            Answer::Untried if suspect.is_accepted => untried,
+            ConditionsResult::TooRare if had_all && (*is_there || cause.is_named()) => ConditionsResult::Suffice,
+            ConditionsResult::Untried if suspect.is_accepted => untried,
             answer => answer,
         })
     }
@@ -195,13 +195,13 @@ mod tests {
     fn one_hit_suffices_and_misses_count_only_beside_a_run_that_repeats() {
         // Each try is a hit (`x`), a miss (`.`) or without a verdict.
         for (alone, whole, answer) in [
-            ("x", "", Answer::Suffice),
-            (".?.x", "x..", Answer::Suffice),
-            ("...", "xx", Answer::FallShort),
-            (".....", "x...", Answer::Open),
-            ("??", "x", Answer::Untried),
-            (".....", "????", Answer::Open),
-            (".....", "....", Answer::TooRare),
+            ("x", "", ConditionsResult::Suffice),
+            (".?.x", "x..", ConditionsResult::Suffice),
+            ("...", "xx", ConditionsResult::FallShort),
+            (".....", "x...", ConditionsResult::Open),
+            ("??", "x", ConditionsResult::Untried),
+            (".....", "????", ConditionsResult::Open),
+            (".....", "....", ConditionsResult::TooRare),
         ] {
             let mut tries = [alone.chars(), whole.chars()];
             let shows = |at: &usize| {
@@ -210,7 +210,7 @@ mod tests {
                     .map(|it| it == 'x'))
             };
             assert_eq!(
-                inquire((&0, &1), 5, shows).unwrap(),
+                try_conditions((&0, &1), 5, shows).unwrap(),
                 answer,
                 "{alone} {whole}"
             );

@@ -116,13 +116,13 @@ impl<'a> Preparation<'a> {
         hunt.system = registry::name_of(&swarm.config.target.adapter);
         hunt.seed = seed_text(terms.seed);
         hunt.shard = terms.shard.map(|shard| format!("shard {shard}"));
-        let mut ground = swarm.ground();
-        (ground.account).add(&account::asked(
+        let mut to_cover = swarm.to_cover();
+        (to_cover.account).add(&account::asked(
             &swarm.config,
             &swarm.layers,
             terms.args.replication,
         ));
-        hunt.covered = Some(ground);
+        hunt.covered = Some(to_cover);
         hunt.reuses_nodes = swarm.config.nodes.has_own_servers;
         hunt.upgrade_to = swarm.release("upgrade_to").map(str::to_owned);
     }
@@ -178,7 +178,7 @@ impl<'a> Preparation<'a> {
                 memory: headroom::left().map(|left| (left, left)),
                 ..MachineLoad::default()
             },
-            urged: 0,
+            evidence_clusters: 0,
             examining: Duration::ZERO,
             waiting: Vec::new(),
             closing: None,

@@ -8,7 +8,7 @@ use nemesis::{
     story::{Step, Verb},
 };
 
-use super::{episodes::guilty_episode, replay::Replay, wanted::Beyond, weaker::instead};
+use super::{episodes::episode_of_finding, replay::Replay, wanted::Beyond, weaker::instead};
 
 impl Replay {
     /// Returns the same run with only the conditions of a cause, or `None` if it lacks one of them.
@@ -22,7 +22,7 @@ impl Replay {
             }
             None
         } else if let Some(story) = self.story() {
-            let story = guilty_episode(&story, self.told).unwrap_or(story);
+            let story = episode_of_finding(&story, self.steps_begun).unwrap_or(story);
             let steps = Vec::from_iter(story.into_iter().filter_map(|it| step_within(cause, it)));
             other.set_story(&steps)?;
             Some(other.conditions())

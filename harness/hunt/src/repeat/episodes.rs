@@ -19,9 +19,9 @@ fn episodes(story: &[Step]) -> (&[Step], Vec<&[Step]>) {
 }
 
 /// Returns a story that only repeats the episode in which a finding came, after so many steps.
-pub(super) fn guilty_episode(story: &[Step], told: usize) -> Option<Vec<Step>> {
+pub(super) fn episode_of_finding(story: &[Step], steps_begun: usize) -> Option<Vec<Step>> {
     let start = story
-        .get(..told)?
+        .get(..steps_begun)?
         .iter()
         .rposition(begins)
         .filter(|at| *at > 0 || episodes(story).1.len() > TIMES)?;
@@ -81,15 +81,15 @@ mod tests {
         let whole = story(&format!(
             "{first} episode a n2; load; hold n2; read n2; settle; episode b n1; kill n1"
         ));
-        let guilty = guilty_episode(&whole, 6).unwrap();
+        let guilty = episode_of_finding(&whole, 6).unwrap();
         let mut still = |steps: &[Step]| Ok::<_, ()>(steps.iter().any(|it| it.verb == Verb::Hold));
         let short =
             |times| story(&(first.to_owned() + &"episode a n2; hold n2; settle;".repeat(times)));
         assert_eq!(shorter_episodes(&guilty, &mut still).0, short(TIMES));
         assert_eq!(shorter_episodes(&whole, &mut still).0, short(1));
-        assert_eq!(guilty_episode(&whole, 2), None);
+        assert_eq!(episode_of_finding(&whole, 2), None);
         assert_eq!(
-            guilty_episode(&short(9), 2),
+            episode_of_finding(&short(9), 2),
             Some(story(&first.repeat(1 + TIMES)))
         );
     }

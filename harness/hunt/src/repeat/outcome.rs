@@ -161,7 +161,7 @@ impl Outcome {
         };
         let record = Record::read(dir.path())?;
         let steps = record::lines(&dir.path().join(story::StepRecord::FILE))?;
-        steps.iter().for_each(|told| outcome.story.add(told));
+        steps.iter().for_each(|record| outcome.story.add(record));
         let mut endings = Ending::ALL.into_iter();
         let ending = endings.find(|ending| ending.word() == verdict.verdict.word());
         outcome.verdict = ending.unwrap_or(Ending::Error);
@@ -230,16 +230,16 @@ impl Outcome {
         error || self.exit == Exit::Infrastructure.code()
     }
 
-    /// Returns true if the run's ledger has faults that were not undone. A run with a violation does not show that in its exit code.
+    /// Returns true if the run's undo log has faults that were not undone. A run with a violation does not show that in its exit code.
     pub(crate) fn left_faults(&self) -> bool {
-        let ledger = self
+        let undo_log = self
             .dir
             .as_ref()
             .map(|dir| dir.path().join(analysis::record::LEDGER));
-        let ledger = ledger
+        let undo_log = undo_log
             .filter(|path| path.exists())
             .map(|path| nemesis::UndoLog::open(&path));
-        ledger.is_some_and(|ledger| !ledger.is_ok_and(|ledger| ledger.outstanding().is_empty()))
+        undo_log.is_some_and(|undo_log| !undo_log.is_ok_and(|undo_log| undo_log.outstanding().is_empty()))
     }
 
     /// Returns true if the run was stopped.

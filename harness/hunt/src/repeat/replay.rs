@@ -55,7 +55,7 @@ pub struct Replay {
     /// The time span of the original violation.
     pub(crate) seen: Option<(Nanos, Nanos)>,
     /// The number of steps of its story that had begun at its first sign.
-    pub(crate) told: usize,
+    pub(crate) steps_begun: usize,
     /// The default path of the file to which the shrunk configuration is written.
     pub home: PathBuf,
     /// True if a try stops as soon as a violation is detected.
@@ -155,7 +155,7 @@ impl Replay {
             seed: run::choose(config.run.seed)?,
             wanted,
             seen: None,
-            told: 0,
+            steps_begun: 0,
             home: path.with_extension("shrunk.yaml"),
             fast: false,
             witness: None,
@@ -263,7 +263,7 @@ impl Replay {
             layers,
             wanted,
             seen: counted.first().map(|v| (v.finding.from, v.finding.until)),
-            told: analysis::record::lines::<StepRecord>(&dir.path().join(StepRecord::FILE))?
+            steps_begun: analysis::record::lines::<StepRecord>(&dir.path().join(StepRecord::FILE))?
                 .partition_point(|it| it.at <= earliest),
             home: dir.path().join("shrunk.yaml"),
             fast: false,

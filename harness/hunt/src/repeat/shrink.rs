@@ -39,7 +39,7 @@ use store::publish::{
 
 use super::{
     delta_debugging::smallest,
-    episodes::{guilty_episode, shorter_episodes},
+    episodes::{episode_of_finding, shorter_episodes},
     replay::{Replay, Tried, faults, steps},
 };
 
@@ -89,7 +89,7 @@ pub struct Search<'a> {
     /// The experiments so far.
     diagnosis: Diagnosis,
     /// Whether the violation has come with its faults moved to the beginning, so that the rests between them can go too.
-    is_hasty: bool,
+    has_early_faults: bool,
     /// The tries of all candidates that were kept.
     kept: Rate,
     /// The misses of each candidate that has never shown the violation, by its configuration.
@@ -148,7 +148,7 @@ impl<'a> Search<'a> {
             made: 0,
             best: None,
             diagnosis: Diagnosis::default(),
-            is_hasty: false,
+            has_early_faults: false,
             kept: Rate::default(),
             missed: HashMap::new(),
         }
@@ -187,7 +187,7 @@ impl<'a> Search<'a> {
         }
         let whole = &self.fewer_workloads(whole)?;
         if let Some(story) = whole.story() {
-            if let Some(last) = guilty_episode(&story, whole.told) {
+            if let Some(last) = episode_of_finding(&story, whole.steps_begun) {
                 let mut part = whole.clone();
                 part.set_story(&last)?;
                 if self.test(part.clone(), "the last episode", Until::Decided)? {
@@ -203,7 +203,7 @@ impl<'a> Search<'a> {
         let lines = whole.script()?;
         let last = last_episode(&lines, episode, whole.seen);
         if last != lines && self.with(whole, &last, Until::Sampled)? {
-            self.is_hasty = true;
+            self.has_early_faults = true;
             return self.reduce(whole, last, options);
         }
         if self.with(whole, &lines, Until::Sampled)?
@@ -265,7 +265,7 @@ impl<'a> Search<'a> {
             self.drop_faults(whole, lines)?;
         }
         let mut whole = whole.clone();
-        if self.gauge(usual.0)? {
+        if self.measure_rate(usual.0)? {
             self.drop_audit(&mut whole)?;
             match whole.story() {
                 Some(_) => self.weaken_story()?,
@@ -285,7 +285,7 @@ impl<'a> Search<'a> {
 
     /// Measures the rate of the smallest run anew, since it was kept for its luck, and sets the tries that the experiments need. The
     /// number that the user has `asked` for does for a bug that has never missed. Returns false if the bug is too rare.
-    fn gauge(&mut self, asked: u32) -> Result<bool, Stop> {
+    fn measure_rate(&mut self, asked: u32) -> Result<bool, Stop> {
         let Some(Best { replay, rate, .. }) = &self.best else {
             return Ok(false);
         };
@@ -336,10 +336,10 @@ impl<'a> Search<'a> {
         // The record has only the steps that made sense, with the nodes and roles that they really had.
         let is_quiet = !whole.config()?.schedule.has_episodes();
         if let Some(best) = self.best.as_mut().filter(|_| is_quiet) {
-            let told: Vec<StepRecord> =
+            let records: Vec<StepRecord> =
                 analysis::record::lines(&best.shown.dir.path().join(StepRecord::FILE))?;
             best.replay
-                .set_story(&Vec::from_iter(told.into_iter().map(|it| it.step)))?;
+                .set_story(&Vec::from_iter(records.into_iter().map(|it| it.step)))?;
         }
         stop.map_or(Ok(()), Err)
     }
@@ -347,7 +347,7 @@ impl<'a> Search<'a> {
     fn drop_faults(&mut self, whole: &Replay, lines: Vec<Line>) -> Result<(), Stop> {
         let then = lines_then(&lines, whole.seen);
         // Faults that were moved no longer have the times of the violation.
-        let lines = match !self.is_hasty
+        let lines = match !self.has_early_faults
             && then.len() < lines.len()
             && self.with(whole, &then, Until::Decided)?
         {
@@ -395,7 +395,7 @@ impl<'a> Search<'a> {
     fn part(&self, whole: &Replay, lines: &[Line]) -> Result<Replay, Failure> {
         let (mut part, lines) = (
             whole.clone(),
-            &if self.is_hasty {
+            &if self.has_early_faults {
                 without_rests(lines)
             } else {
                 lines.to_vec()

@@ -71,7 +71,7 @@ impl Swarm {
             return Err(Failure::usage("no safe setup withstands a crash"));
         }
         self.put(layers, "faults", kinds)?;
-        self.suit(layers, &FOR_CRASHES)?;
+        self.set_schedule_defaults(layers, &FOR_CRASHES)?;
         let config = layers.config()?;
         let of_setup = (self.setups.len() > 1).then(|| format!(" in setup {}", setup + 1));
         let (workload, faults) = (config.workload.0, config.faults.name());

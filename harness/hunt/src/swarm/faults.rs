@@ -283,7 +283,7 @@ impl Swarm {
         self.pace(draft)?;
         let layers = &mut draft.layers;
         self.put(layers, "schedule", json!({ STORY: walk }))?;
-        self.suit(layers, &FOR_EPISODES)?;
+        self.set_schedule_defaults(layers, &FOR_EPISODES)?;
         if !can_be_read(layers.config()?.workload.0) {
             // Each client may be a consumer.
             self.put(layers, "run.concurrency", "8n")?;

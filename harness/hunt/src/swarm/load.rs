@@ -9,7 +9,7 @@ use workloads::{
     Workload as _,
 };
 
-use super::{Draft, HUNT, Known, Swarm, WORKLOAD, allows};
+use super::{Draft, HUNT, KnownSymptoms, Swarm, WORKLOAD, allows};
 use crate::{repeat::shrink::sizes, tour};
 
 /// The calls in a second of all workloads together, and the fewest of each. Calls take the processor time that further clusters need.
@@ -21,7 +21,7 @@ const MIXED: (f64, f64) = (0.8, 0.25);
 /// The share of clusters with a single workload. Some levels can be checked only then.
 const ALONE: f64 = 0.1;
 /// The number of clusters that may fail to start with a workload which has never run, before it is left out.
-const DOUBTS: u32 = 3;
+const MOST_FAILED_STARTS: u32 = 3;
 
 /// Returns how often a workload comes first or alone, compared with the others.
 fn weight(workload: &str, purpose: &str) -> f64 {
@@ -40,7 +40,7 @@ fn weight(workload: &str, purpose: &str) -> f64 {
 
 /// Returns the factor by which a workload comes less often, because it may be what damages the data of others. Only the chief suspects
 /// do: if a fault does the damage, all are suspects sooner or later.
-fn innocence(known: &Known, workload: &str) -> f64 {
+fn suspect_factor(known: &KnownSymptoms, workload: &str) -> f64 {
     let most = known.suspects.values().max();
     let own = known.suspects.get(workload).filter(|it| Some(*it) == most);
     match own {
@@ -99,7 +99,7 @@ impl Swarm {
                 draft.abilities.workloads.join(", ")
             ))
         })?;
-        served.retain(|it| doubt(it) < DOUBTS.max(least + 1) || !self.is_free(WORKLOAD));
+        served.retain(|it| doubt(it) < MOST_FAILED_STARTS.max(least + 1) || !self.is_free(WORKLOAD));
         Ok(served)
     }
 
@@ -119,7 +119,7 @@ impl Swarm {
         let weighted = all.iter().map(|it| {
             (
                 it,
-                weight(it, purpose) * innocence(draft.now.known, it).powi(3),
+                weight(it, purpose) * suspect_factor(draft.now.known, it).powi(3),
             )
         });
         let at = draft
@@ -188,7 +188,7 @@ impl Swarm {
                 true => MIXED.1,
                 false if is_tour => 1.0,
                 false => MIXED.0,
-            } * innocence(known, name);
+            } * suspect_factor(known, name);
             // Of the workloads that may have kept a cluster from starting, one at a time shows which it is.
             let is_doubted = |it: &str| known.doubts.contains_key(it);
             let clashes = |it: &&str| {

@@ -38,7 +38,7 @@ pub(super) const HUNT: Origin = Origin::HUNT;
 /// The setting that names the workload.
 const WORKLOAD: &str = "workload";
 /// The number of draws that the target may refuse in a row.
-const PATIENCE: usize = 100;
+const MOST_REFUSED_DRAWS: usize = 100;
 
 const PADDINGS: &[(u64, f64)] = &[(0, 2.0), (200, 1.0), (1500, 2.0), (6000, 0.7)];
 
@@ -66,7 +66,7 @@ pub(super) struct Situation<'a> {
     /// The time that an episode usually takes.
     pub(super) episode: Duration,
     /// What must not end a cluster.
-    pub(super) known: &'a Known,
+    pub(super) known: &'a KnownSymptoms,
     /// The longest time for a workload.
     pub(super) longest: Duration,
     /// The time that is left for workloads.
@@ -87,7 +87,7 @@ pub(super) struct Situation<'a> {
 
 /// The symptoms that may be of a known bug.
 #[derive(Default)]
-pub(super) struct Known {
+pub(super) struct KnownSymptoms {
     /// Whether any may be.
     pub(super) is_any: bool,
     /// Whether a crash may be.
@@ -307,23 +307,23 @@ impl Swarm {
     }
 
     /// Returns the workloads and faults that there are to try, whether or not the hunt may draw them, and what a pass needs.
-    pub(super) fn ground(&self) -> Covered {
-        let mut ground = Covered::default();
+    pub(super) fn to_cover(&self) -> Covered {
+        let mut to_cover = Covered::default();
         let of_setups = self.setups.iter().flat_map(|setup| &setup.workloads);
         let workloads = self.survey.abilities.workloads.iter().chain(of_setups);
-        ground.workloads = workloads.cloned().collect();
+        to_cover.workloads = workloads.cloned().collect();
         let possible = |kind: &Kind| (kind.word().to_owned(), self.survey.faults.contains(kind));
-        ground.kinds = Kind::ALL.iter().map(possible).collect();
+        to_cover.kinds = Kind::ALL.iter().map(possible).collect();
         let reason = |(kind, why): (&Kind, &String)| (kind.word().to_owned(), why.clone());
-        ground.refused = self.survey.refused.iter().map(reason).collect();
-        ground.account = self.survey.unserved.clone();
+        to_cover.refused = self.survey.refused.iter().map(reason).collect();
+        to_cover.account = self.survey.unserved.clone();
         for it in self.survey.unserved.entries() {
             // The user may have kept it out, by name or with the safe setups.
             let is_wanted =
                 self.is_free(WORKLOAD) && self.setups.iter().any(|setup| allows(setup, &it.name));
-            ground.account.ask(it.sort, &it.name, is_wanted);
+            to_cover.account.ask(it.sort, &it.name, is_wanted);
         }
-        ground.evidence = Some(Evidence {
+        to_cover.evidence = Some(Evidence {
             needs: match self.config.faults.0.is_empty() {
                 _ if self.only_crashes() => Ordeal::CrashState,
                 true => Ordeal::Run,
@@ -332,8 +332,8 @@ impl Swarm {
             several_nodes: self.survey.nodes.len() > 1,
             has: 0,
         });
-        ground.tour = self.has_episodes().then(|| vec![tour::ALL.to_owned()]);
-        ground
+        to_cover.tour = self.has_episodes().then(|| vec![tour::ALL.to_owned()]);
+        to_cover
     }
 
     /// Draws the next cluster. The first crash states come even if all were tried before, because the program may have changed.
@@ -352,13 +352,13 @@ impl Swarm {
         let mut drawn = Err(Failure::usage("nothing was drawn"));
         for (mut turn, number) in turns
             .into_iter()
-            .flat_map(|turn| (0..PATIENCE).map(move |number| (turn, number)))
+            .flat_map(|turn| (0..MOST_REFUSED_DRAWS).map(move |number| (turn, number)))
         {
             turn.iter_mut().for_each(|it| it.is_first &= number == 0);
             // The target may refuse every setup with several nodes.
             let now = Situation {
                 strikes_several: now.needs_several
-                    || (now.strikes_several || !now.tour.is_empty()) && number < PATIENCE / 2,
+                    || (now.strikes_several || !now.tour.is_empty()) && number < MOST_REFUSED_DRAWS / 2,
                 ..*now
             };
             drawn = drawn.or_else(|_| self.attempt(sampler, &now, turn));
@@ -398,7 +398,7 @@ impl Swarm {
         }
         // The user's options may rule out this setup, which then uses no time and would have every turn.
         let abilities = self.abilities(&layers.config()?, nodes).inspect_err(|_| {
-            sampler.put_off(setups(turn.is_some()), &drawn, PATIENCE as u64);
+            sampler.put_off(setups(turn.is_some()), &drawn, MOST_REFUSED_DRAWS as u64);
         })?;
         if !self.is_free("faults")
             && nodes == 1
@@ -511,7 +511,7 @@ impl Swarm {
     }
 
     /// Sets the defaults that a schedule has in an ordinary run, except for its faults.
-    fn suit(&self, layers: &mut Layers, defaults: &[(&str, &str)]) -> Result<(), Failure> {
+    fn set_schedule_defaults(&self, layers: &mut Layers, defaults: &[(&str, &str)]) -> Result<(), Failure> {
         let mut others = defaults.iter().filter(|(path, _)| *path != "faults");
         others.try_for_each(|(path, value)| self.put(layers, path, value))
     }
@@ -567,7 +567,7 @@ impl Swarm {
                 )
             };
             let has_served = |it: &&(_, usize, usize)| {
-                sampler.own(setups(false), &format!("{} on {}", it.1, it.2)) < PATIENCE as u64
+                sampler.own(setups(false), &format!("{} on {}", it.1, it.2)) < MOST_REFUSED_DRAWS as u64
             };
             let widest = all
                 .iter()

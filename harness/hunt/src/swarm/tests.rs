@@ -190,7 +190,7 @@ fn episodes_give_way_to_the_times_and_aims_that_the_user_has_set() {
             .draw(&mut Sampler::new(Seed(7), Drawn::new()), &now)
             .unwrap();
         assert!(plan.way() == way, "{}", plan.what);
-        assert_eq!(swarm.ground().tour.is_some(), way == "episodes");
+        assert_eq!(swarm.to_cover().tour.is_some(), way == "episodes");
         assert_eq!(plan.layers.config().unwrap().faults, swarm.config.faults);
     }
 }
@@ -244,7 +244,7 @@ fn a_tiny_value_comes_with_the_one_that_it_needs() {
 #[test]
 fn what_a_known_bug_needs_leaves_most_mixes_and_a_doubted_workload_has_no_doubted_company() {
     let (swarm, none) = (swarm("etcd", &[]), BTreeSet::new());
-    let count = |known: &Known| {
+    let count = |known: &KnownSymptoms| {
         let (now, mut sampler) = (
             Situation {
                 known,
@@ -274,13 +274,13 @@ fn what_a_known_bug_needs_leaves_most_mixes_and_a_doubted_workload_has_no_doubte
         }
         counts
     };
-    let usual = count(&Known::default());
-    let fewer = count(&Known {
+    let usual = count(&KnownSymptoms::default());
+    let fewer = count(&KnownSymptoms {
         workloads: ["watch".to_owned()].into(),
         faults: [Kind::Disk].into(),
         chores: ["defragment".to_owned()].into(),
         doubts: [("lock", 1), ("election", 1), ("predicates", 3)].into(),
-        ..Known::default()
+        ..KnownSymptoms::default()
     });
     assert!(
         usual.iter().all(|it| *it > 30) && fewer[3..] == [0, 0],

@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// The number of times that a bug is examined before it counts as one that does not repeat.
-const CHANCES: u64 = 2;
+const MOST_EXAMINATIONS: u64 = 2;
 /// The largest number of entries with one symptom whose causes are open.
 const OPEN: usize = 4;
 
@@ -337,7 +337,7 @@ impl Tally {
         let chances = if self.record.causes.get(&bug.id).is_some_and(|it| it.tested) {
             1
         } else {
-            CHANCES
+            MOST_EXAMINATIONS
         };
         Filed {
             bug: bug.id.clone(),

@@ -44,7 +44,7 @@ fn after(yaml: &str, faults: &[&str], steps: &[&[u32]]) -> [String; 2] {
             .extend(steps.get(at)?.iter().copied().map(FaultId));
         Some(taken)
     };
-    Happened {
+    NemesisRecord {
         faults: &spans,
         attempts,
         step: &step,
@@ -65,7 +65,7 @@ fn a_named_fault_that_was_drawn_must_take_effect_once() {
         (&[], ["", "pause"]),
         (&["pause late"], ["", "pause"]),
         (&["pause crowded"], ["", "pause"]),
-        (&["pause crowded"; CROWDED], ["pause", ""]),
+        (&["pause crowded"; CROWDED_ATTEMPTS], ["pause", ""]),
     ] {
         let faults = [&["kill hit"], pauses].concat();
         assert_eq!(
@@ -101,11 +101,11 @@ fn defaults_and_the_draws_of_a_hunt_are_only_listed() {
 #[test]
 fn every_line_of_a_script_and_of_a_sequence_must_happen() {
     let script = "schedule: { script: [{ at: 1s, inject: kill }, { at: 2s, heal: all }, { on: 9 ok, inject: kill, for: 1s }] }";
-    let (hit, vain) = ("kill hit", "kill vain");
+    let (hit, ineffective) = ("kill hit", "kill vain");
     assert_eq!(after(script, &[hit, hit], &[&[0], &[1]]), ["", ""]);
     assert_eq!(after(script, &[hit], &[&[0], &[1]]), ["3 `kill`", ""]);
     assert_eq!(
-        after(script, &[vain, hit, hit], &[&[0], &[1, 2]]),
+        after(script, &[ineffective, hit, hit], &[&[0], &[1, 2]]),
         ["1 `kill`", ""]
     );
     let optional = format!("{script}\nrun.optional_steps: true\nfaults: pause");

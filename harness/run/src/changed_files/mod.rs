@@ -40,12 +40,12 @@ pub(super) fn after_faults(watch: &NodeMonitor, nodes: config::NodeCapabilities)
         verified.all(|fault| OF_DISKS.iter().all(|kind| kind.word() != fault.kind))
     });
     if !is_spared {
-        record(watch, keepers(&watch.cluster, nodes));
+        record(watch, data_nodes(&watch.cluster, nodes));
     }
 }
 
 /// Returns the nodes that may have the system's data. A role without clients may, but not the companions of a Compose file.
-fn keepers(cluster: &Cluster, nodes: config::NodeCapabilities) -> &[Node] {
+fn data_nodes(cluster: &Cluster, nodes: config::NodeCapabilities) -> &[Node] {
     match nodes.runs_images {
         true => cluster.members(),
         false => cluster.nodes(),

@@ -48,7 +48,7 @@ pub(super) struct Fault {
     pub(super) facts: Facts,
     pub(super) nodes: Vec<String>,
     /// What the nodes tell of it, each line with the name of its node.
-    pub(super) told: Vec<(String, String)>,
+    pub(super) node_reports: Vec<(String, String)>,
     /// Whether it had an effect, and the evidence.
     pub(super) verified: (bool, String),
     /// The times at which it began, was in force, and ended.
@@ -78,7 +78,7 @@ impl Fault {
             ..FaultEvent::default()
         };
         let output = self
-            .told
+            .node_reports
             .iter()
             .cloned()
             .map(|(node, line)| NodeOutput { node, line });

@@ -42,10 +42,10 @@ pub(super) struct Causes {
     examined: HashSet<(Class, Option<Arc<str>>, String)>,
 }
 
-struct Inquiry<'a> {
+struct Experiments<'a> {
     plan: &'a Plan<'a>,
-    bench: &'a mut TrialRunner,
-    board: &'a WorkQueue,
+    runner: &'a mut TrialRunner,
+    work_queue: &'a WorkQueue,
     mark: &'a Mark,
     /// The smallest state so far that fails.
     task: Task,
@@ -163,12 +163,12 @@ pub(super) fn seek(plan: &Plan<'_>, mut tasks: Vec<(Class, Task)>) -> Vec<(Class
 /// Examines a state that has failed, and keeps its smallest form if its cause is new.
 pub(super) fn examine(
     plan: &Plan<'_>,
-    bench: &mut TrialRunner,
-    board: &WorkQueue,
+    runner: &mut TrialRunner,
+    work_queue: &WorkQueue,
     (class, task): (Class, Task),
     (tried, mark): (Tried, Mark),
 ) -> Result<(), Failure> {
-    let mut causes = board.causes();
+    let mut causes = work_queue.causes();
     let is_too_late = plan.stop.is_stopped()
         && (tried.end == End::FailedAgain || plan.config.run.fail_fast && !causes.known.is_empty());
     if is_too_late
@@ -194,38 +194,38 @@ pub(super) fn examine(
         _ => tried.harm,
     };
     diagnosis.cause.shows = harm.shows(&mark.code);
-    let mut inquiry = Inquiry {
+    let mut experiments = Experiments {
         plan,
-        bench,
-        board,
+        runner,
+        work_queue,
         mark: &mark,
         task: task.clone(),
         diagnosis,
     };
-    let untested = inquiry.cause();
-    let (mut kept, task, error) = match inquiry.conduct(&causes, tried.end == End::FailedAgain) {
-        Ok(Found::Known) => return Ok(()),
-        Ok(Found::New(smallest)) => (smallest.map_or(tried, |it| *it), inquiry.task, None),
+    let untested = experiments.cause();
+    let (mut kept, task, error) = match experiments.conduct(&causes, tried.end == End::FailedAgain) {
+        Ok(Diagnosed::Known) => return Ok(()),
+        Ok(Diagnosed::New(smallest)) => (smallest.map_or(tried, |it| *it), experiments.task, None),
         unclear => {
-            (inquiry.diagnosis.cause, inquiry.diagnosis.needless) = (untested, Vec::new());
+            (experiments.diagnosis.cause, experiments.diagnosis.needless) = (untested, Vec::new());
             (tried, task, unclear.err())
         }
     };
     causes
         .known
-        .extend(Some(inquiry.diagnosis.cause.clone()).filter(|it| it.tested));
-    kept.diagnosis = Some(inquiry.diagnosis);
+        .extend(Some(experiments.diagnosis.cause.clone()).filter(|it| it.tested));
+    kept.diagnosis = Some(experiments.diagnosis);
     keep::offer(
         plan,
-        bench,
-        board,
+        runner,
+        work_queue,
         kept,
         Some(&task.origin.recording.fillings(&task.state)),
     )?;
     error.map_or(Ok(()), Err)
 }
 
-enum Found {
+enum Diagnosed {
     Known,
     /// With the trial of the smallest state, unless the first trial does for it.
     New(Option<Box<Tried>>),
@@ -233,16 +233,16 @@ enum Found {
     Unclear,
 }
 
-impl Inquiry<'_> {
+impl Experiments<'_> {
     /// Makes the experiments. `is_unjudged` says that the first trial was cut short.
-    fn conduct(&mut self, causes: &Causes, is_unjudged: bool) -> Result<Found, Failure> {
+    fn conduct(&mut self, causes: &Causes, is_unjudged: bool) -> Result<Diagnosed, Failure> {
         let first = self.task.clone();
         if self.is_known(causes) {
-            return Ok(Found::Known);
+            return Ok(Diagnosed::Known);
         }
         self.weaken()?;
         if self.is_known(causes) {
-            return Ok(Found::Known);
+            return Ok(Diagnosed::Known);
         }
         self.shorten(&causes.first)?;
         let mut cause = Cause {
@@ -257,19 +257,19 @@ impl Inquiry<'_> {
             self.locate(last)?;
         }
         if causes.known.iter().any(|it| it.is(&cause)) {
-            return Ok(Found::Known);
+            return Ok(Diagnosed::Known);
         }
         let needs_record = is_unjudged || self.task.state != first.state;
         let last = self
             .attempt(&self.task.clone(), !needs_record, false)?
             .filter(|it| self.is_shown_by(it));
         if self.plan.stop.is_stopped() {
-            return Ok(Found::Unclear);
+            return Ok(Diagnosed::Unclear);
         }
         self.diagnosis
             .count("the same crash again", last.is_some().into(), 1);
         if last.is_none() {
-            return Ok(Found::Unclear);
+            return Ok(Diagnosed::Unclear);
         }
         let all = causes
             .first
@@ -282,7 +282,7 @@ impl Inquiry<'_> {
             .filter(|it| !self.task.chores().contains(it));
         self.diagnosis.needless = needless.map(|it| it.words()).collect();
         self.diagnosis.cause = cause;
-        Ok(Found::New(last.filter(|_| needs_record).map(Box::new)))
+        Ok(Diagnosed::New(last.filter(|_| needs_record).map(Box::new)))
     }
 
     /// Returns all conditions of the smallest state so far.
@@ -330,7 +330,7 @@ impl Inquiry<'_> {
         is_quick: bool,
         records: bool,
     ) -> Result<Option<Tried>, Failure> {
-        let (Task { origin, state, .. }, board) = (task, self.board);
+        let (Task { origin, state, .. }, work_queue) = (task, self.work_queue);
         let Some(stage) = origin.stage(state).filter(|_| !self.plan.stop.is_stopped()) else {
             return Ok(None);
         };
@@ -341,14 +341,14 @@ impl Inquiry<'_> {
             journal: &origin.journal,
             records,
             gate: &|_: &Crash, shape: &str| {
-                (is_quick && board.lock().marks.contains_key(shape)).then_some(End::FailedAgain)
+                (is_quick && work_queue.lock().marks.contains_key(shape)).then_some(End::FailedAgain)
             },
         };
-        self.bench.try_state(self.plan, &attempt).map(Some)
+        self.runner.try_state(self.plan, &attempt).map(Some)
     }
 
     fn is_shown_by(&self, tried: &Tried) -> bool {
-        self.board
+        self.work_queue
             .mark(tried)
             .is_some_and(|it| it.says() == self.mark.says() && !it.is_documented())
     }

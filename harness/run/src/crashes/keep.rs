@@ -85,20 +85,20 @@ impl Scratch {
     }
 }
 
-/// Offers the last trial of a bench to the board. If it is wanted, fetches the logs, and for a bug also the directories.
+/// Offers the last trial of a runner to the work queue. If it is wanted, fetches the logs, and for a bug also the directories.
 pub(super) fn offer(
     plan: &Plan<'_>,
-    bench: &mut TrialRunner,
-    board: &WorkQueue,
+    runner: &mut TrialRunner,
+    work_queue: &WorkQueue,
     tried: Tried,
     fillings: Option<&[Filling]>,
 ) -> Result<(), Failure> {
-    if !board.lock().wants(&tried) {
+    if !work_queue.lock().wants(&tried) {
         return Ok(());
     }
     let End::Failed(mark) = &tried.end else {
-        logs::collect(&bench.cluster, &**bench.service.system(), &tried.dir);
-        board.lock().keep(tried);
+        logs::collect(&runner.cluster, &**runner.service.system(), &tried.dir);
+        work_queue.lock().keep(tried);
         return Ok(());
     };
     let crash = tried.crash.as_ref().and_then(|it| it.faults.last());
@@ -111,7 +111,7 @@ pub(super) fn offer(
     if plan.config.run.fail_fast && !mark.is_documented()
         || sought.is_some_and(|(cause, found)| cause.is(&found.cause))
     {
-        board.close();
+        work_queue.close();
         plan.stop.stop();
     }
     let saved = tried
@@ -119,8 +119,8 @@ pub(super) fn offer(
         .as_ref()
         .zip(fillings)
         .map_or(Ok(()), |(crash, fillings)| {
-            bench.residents.fill(fillings, None)?;
-            for (node, archives) in bench.residents.pack(remains::MOST)? {
+            runner.trial_nodes.fill(fillings, None)?;
+            for (node, archives) in runner.trial_nodes.pack(remains::MOST)? {
                 for (archive, number) in archives.into_iter().zip(1..) {
                     let path = tried.dir.file(&remains::name(&node, number))?;
                     remains::compress(archive, &path).map_err(broken(&path))?;
@@ -132,14 +132,14 @@ pub(super) fn offer(
                 .try_for_each(|it| tried.dir.write_json(causes::FILE, it))?;
             Ok(tried.dir.write_json(remains::CRASH, crash)?)
         });
-    board.lock().keep(tried);
+    work_queue.lock().keep(tried);
     saved
 }
 
 /// Tries the state that the folder of an earlier run has.
 pub(super) fn again(
     plan: &mut Plan<'_>,
-    bench: &mut TrialRunner,
+    runner: &mut TrialRunner,
     state: &Path,
     dir: &RunDir,
 ) -> Result<WorkQueue, Failure> {
@@ -173,7 +173,7 @@ pub(super) fn again(
             was.seed.unwrap_or_default()
         )));
     }
-    let (places, mut fillings) = (bench.residents.places(), Vec::new());
+    let (places, mut fillings) = (runner.trial_nodes.places(), Vec::new());
     for of_node in places.chunk_by(|one, other| one.0 == other.0) {
         for ((node, _), number) in of_node.iter().zip(1..) {
             let name = remains::name(node, number);
@@ -182,7 +182,7 @@ pub(super) fn again(
         }
     }
     let journal = read(HISTORY)?;
-    first_start(plan, bench, dir)?;
+    first_start(plan, runner, dir)?;
     plan.ui.phase("states", Duration::ZERO);
     let attempt = Attempt {
         fillings,
@@ -192,26 +192,26 @@ pub(super) fn again(
         records: false,
         gate: &|_, _| None,
     };
-    let (tried, board) = (bench.try_state(plan, &attempt)?, WorkQueue::new(plan));
+    let (tried, work_queue) = (runner.try_state(plan, &attempt)?, WorkQueue::new(plan));
     plan.go_on()?;
-    board.lock().tally.states = 1;
+    work_queue.lock().tally.states = 1;
     let limit = "these directories were written by the program of that run, so they show a fix of its recovery, but none of how it writes; \
                  `schism shrink` on that run writes a file that records anew";
-    board.lock().tally.notes.push(limit.to_owned());
-    board.lock().count(&tried.end);
-    offer(plan, bench, &board, tried, Some(&attempt.fillings))?;
-    Ok(board)
+    work_queue.lock().tally.notes.push(limit.to_owned());
+    work_queue.lock().count(&tried.end);
+    offer(plan, runner, &work_queue, tried, Some(&attempt.fillings))?;
+    Ok(work_queue)
 }
 
 /// Makes the first bug the run `dir`, and each further bug a run beside it. Without a bug, the run is the example.
 pub(super) fn conclude(
-    board: WorkQueue,
+    work_queue: WorkQueue,
     dir: RunDir,
     runs: &Path,
     signals: &Signals,
     ui: &Arc<Ui>,
 ) -> Result<AnalyzedRun, Failure> {
-    let mut shared = board.lock();
+    let mut shared = work_queue.lock();
     let (mut tally, mut kept) = (shared.tally.clone(), std::mem::take(&mut shared.bugs));
     kept.sort_by_key(|bug| {
         (

@@ -1,13 +1,13 @@
 //! `schedule: crashes`: records one short run, and starts the servers on every directory that a crash could have left of it.
 //!
 //! ```text
-//! record ─► origin ─► queue ─► trial, on each bench ─► board ─► keep
+//! record ─► origin ─► queue ─► trial, on each lab ─► work queue ─► keep
 //!             ▲                  │
 //!             └── its recovery ──┘
 //! ```
 //! `record` makes the first recording. An `origin` is a recording with its calls and faults, and makes a `crash` of each state. The `queue`
-//! orders the states. A `bench` is a lab whose nodes have a resident process, and `crew` adds benches while processors are idle. A `trial`
-//! leaves the record of an ordinary run, so the ordinary checkers judge it. The `board` counts the results, `diagnose` finds the cause
+//! orders the states. A `trial_runner` is a lab whose nodes have a resident process, and `pool` adds labs while processors are idle. A `trial`
+//! leaves the record of an ordinary run, so the ordinary checkers judge it. The `work_queue` counts the results, `diagnose` finds the cause
 //! of each failure, and `keep` turns the smallest
 //! trial of each bug into a run's folder.
 
@@ -140,22 +140,22 @@ pub(super) fn run(
         ui,
     };
     plan.go_on()?;
-    let mut bench = TrialRunner::new(&plan, cluster, service, later)?;
-    let board = match &plan.options.state {
+    let mut runner = TrialRunner::new(&plan, cluster, service, later)?;
+    let work_queue = match &plan.options.state {
         Some(state) => {
             control::interrupt::forbid();
-            keep::again(&mut plan, &mut bench, state, &dir)?
+            keep::again(&mut plan, &mut runner, state, &dir)?
         }
         None => {
-            let recorded = record::record(&mut plan, &mut bench, &dir)?;
+            let recorded = record::record(&mut plan, &mut runner, &dir)?;
             // A wait that is cut short would look like a server that does not recover.
             control::interrupt::forbid();
-            let board = WorkQueue::new(&plan);
-            pool::work(&plan, &mut bench, &board, recorded)?;
-            board
+            let work_queue = WorkQueue::new(&plan);
+            pool::work(&plan, &mut runner, &work_queue, recorded)?;
+            work_queue
         }
     };
-    keep::conclude(board, dir, runs, &signals, ui)
+    keep::conclude(work_queue, dir, runs, &signals, ui)
 }
 
 /// Returns the ways in which the faults of a configuration let a crash go.

@@ -160,7 +160,7 @@ impl Origin {
             false => (Kind::Kill, "kill -9"),
         };
         let lines = self.places.iter().zip(taken);
-        let told = lines.flat_map(|((node, dir), lines)| {
+        let node_reports = lines.flat_map(|((node, dir), lines)| {
             lines
                 .into_iter()
                 .map(move |line| (node.clone(), format!("{dir}{line}")))
@@ -181,7 +181,7 @@ impl Origin {
             facts,
             what: format!("{words} {} {when}", nodes.join(" ")),
             nodes: nodes.to_vec(),
-            told: told.collect(),
+            node_reports: node_reports.collect(),
             verified: (
                 true,
                 "the data directories were built from the recording".to_owned(),

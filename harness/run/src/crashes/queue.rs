@@ -11,7 +11,7 @@ pub(super) const FAILED: u32 = 3;
 pub(super) const LATE: u32 = 1_000_000;
 
 /// The least number of rounds for a class that is sought.
-const SOUGHT: u32 = 32;
+const SOUGHT_ROUNDS: u32 = 32;
 
 /// States that are probably alike.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -21,7 +21,7 @@ pub(super) struct Class {
     pub(super) is_second: bool,
     /// Whether they are crashes during the first start.
     pub(super) is_early: bool,
-    /// Whether the run looks for a cause that points to them. They then come first, and get [`SOUGHT`] rounds.
+    /// Whether the run looks for a cause that points to them. They then come first, and get [`SOUGHT_ROUNDS`] rounds.
     pub(super) is_sought: bool,
     /// Within a round, the lowest rank comes first.
     pub(super) rank: u8,
@@ -74,7 +74,7 @@ impl<T> Queue<T> {
         let is_open = |line: &&mut Line<T>| {
             !line.waiting.is_empty()
                 && rounds.is_none_or(|most| {
-                    line.round < most.max(SOUGHT * u32::from(line.class.is_sought))
+                    line.round < most.max(SOUGHT_ROUNDS * u32::from(line.class.is_sought))
                 })
         };
         let open = self.lines.iter_mut().filter(is_open);

@@ -37,29 +37,29 @@ pub(super) struct Recorded {
 /// Makes the recording. `dir` is the folder of the run.
 pub(super) fn record(
     plan: &mut Plan<'_>,
-    bench: &mut TrialRunner,
+    runner: &mut TrialRunner,
     dir: &RunDir,
 ) -> Result<Recorded, Failure> {
-    let places = bench.residents.places();
+    let places = runner.trial_nodes.places();
     let empty = vec![Filling::default(); places.len()];
-    bench
-        .residents
+    runner
+        .trial_nodes
         .fill(&empty, Some(plan.config.run.write_back.0))?;
     let zero = Instant::now();
-    let began = first_start(plan, bench, dir)?;
+    let began = first_start(plan, runner, dir)?;
     if plan.config.run.synced_start {
-        bench.residents.write_back()?;
+        runner.trial_nodes.write_back()?;
     }
     if config::data_directories::need_checking(plan.config) {
-        changed_files::begin(&bench.cluster, &**bench.service.system())?;
+        changed_files::begin(&runner.cluster, &**runner.service.system())?;
     }
     plan.ui.phase("recording", Duration::ZERO);
-    let mut log = Log::new(plan, bench, &bench.service, zero)?;
+    let mut log = Log::new(plan, runner, &runner.service, zero)?;
     let (ready, enough) = (log.watch.clock.now(), StopToken::new());
-    let mut clients = log.clients(plan, &bench.service, bench.lacks.clone(), None, LONGEST)?;
+    let mut clients = log.clients(plan, &runner.service, runner.lacks.clone(), None, LONGEST)?;
     let (worked, disturbed) = std::thread::scope(|scope| {
         let working = scope.spawn(|| log.runtime.block_on(clients.work(&enough, LONGEST)));
-        let disturbed = disturb(plan, bench, &log);
+        let disturbed = disturb(plan, runner, &log);
         enough.stop();
         (working.join(), disturbed)
     });
@@ -68,17 +68,17 @@ pub(super) fn record(
     let (faults, has_ended) = disturbed?;
     log.faults = faults;
     let data = match config::data_directories::need_checking(plan.config) {
-        true => changed_files::record(&log.watch, bench.cluster.nodes()),
+        true => changed_files::record(&log.watch, runner.cluster.nodes()),
         false => Data::OnDisk,
     };
-    log.look(bench);
-    bench.residents.kill()?;
+    log.look(runner);
+    runner.trial_nodes.kill()?;
     log.meta.phases.workload = Some(Window {
         from: ready,
         until: log.watch.clock.now(),
     });
     let origin = Origin {
-        recording: Recording::first(bench.residents.traces()?, began, Instant::now()),
+        recording: Recording::first(runner.trial_nodes.traces()?, began, Instant::now()),
         places,
         zero,
         journal: log.journal()?,
@@ -100,29 +100,29 @@ pub(super) fn record(
 /// Forms the cluster, and notes its version and settings. Returns the time at which the last server was started.
 pub(super) fn first_start(
     plan: &mut Plan<'_>,
-    bench: &mut TrialRunner,
+    runner: &mut TrialRunner,
     dir: &RunDir,
 ) -> Result<Instant, Failure> {
     plan.ui.phase("ready", Duration::ZERO);
-    let began = bench.form(plan, &|| plan.go_on());
-    let system = &**bench.service.system();
+    let began = runner.form(plan, &|| plan.go_on());
+    let system = &**runner.service.system();
     if began.is_err() {
-        logs::collect(&bench.cluster, system, dir);
+        logs::collect(&runner.cluster, system, dir);
         return began;
     }
-    crate::provision::PendingFacts::tell(plan.config, &bench.service, &mut plan.meta, plan.ui);
-    server_settings::collect(&bench.cluster, system, dir);
-    plan.meta.target_version = system.version(&bench.cluster).ok();
+    crate::provision::PendingFacts::tell(plan.config, &runner.service, &mut plan.meta, plan.ui);
+    server_settings::collect(&runner.cluster, system, dir);
+    plan.meta.target_version = system.version(&runner.cluster).ok();
     began
 }
 
 /// Does the chores and the restart, with a pause before and after each. Returns their steps, and whether a process ended at the restart.
 fn disturb(
     plan: &Plan<'_>,
-    bench: &mut TrialRunner,
+    runner: &mut TrialRunner,
     log: &Log,
 ) -> Result<(Vec<FaultEvent>, bool), Failure> {
-    let (system, nodes) = (log.watch.system.clone(), bench.cluster.nodes().to_vec());
+    let (system, nodes) = (log.watch.system.clone(), runner.cluster.nodes().to_vec());
     // Each chore is done once, and the nodes take turns.
     let mut chores: Vec<(&Node, Chore)> = Vec::new();
     for node in nodes.iter().cycle().take(nodes.len() * 100) {
@@ -154,20 +154,20 @@ fn disturb(
         fault.add_to(&mut faults);
     }
     rest()?;
-    log.look(bench);
+    log.look(runner);
     let (began, clock) = (log.watch.clock.now(), log.watch.clock);
-    bench.residents.kill()?;
+    runner.trial_nodes.kill()?;
     let (killed, since) = (clock.now(), Instant::now());
-    bench.residents.start()?;
+    runner.trial_nodes.start()?;
     log.kill("", [began, killed, clock.now()])
         .add_to(&mut faults);
     let check = || system.check_health(&log.watch.cluster, Duration::ZERO);
     // If the servers are late, the states of this kill show it.
-    let start = bench
-        .residents
+    let start = runner
+        .trial_nodes
         .await_start(log.settle.min(plan.left()), &plan.stop, check)?;
     match &start {
-        Start::Serves => bench.usual = since.elapsed(),
+        Start::Serves => runner.usual = since.elapsed(),
         Start::Ended(all, when) => _ = log.ended(all, killed, *when),
         Start::Late(_) => {}
     }
@@ -185,7 +185,7 @@ fn do_chore(log: &Log, node: &Node, chore: &Chore) -> Fault {
     let (before, began) = (look(), clock.now());
     let (said, ended) = (remote.run(&run), clock.now());
     let text = said.as_ref().map(|it| it.text()).unwrap_or_default();
-    let told = text.lines().filter_map(|line| line.strip_prefix(TELLS));
+    let node_reports = text.lines().filter_map(|line| line.strip_prefix(TELLS));
     let mut facts = history::fault::Facts::default();
     facts.chores.push(chore.name.clone());
     Fault {
@@ -193,7 +193,7 @@ fn do_chore(log: &Log, node: &Node, chore: &Chore) -> Fault {
         facts,
         what: format!("{} on {node}", chore.name),
         nodes: vec![node.name.clone()],
-        told: told
+        node_reports: node_reports
             .map(|line| (node.name.clone(), line.to_owned()))
             .collect(),
         verified: match said.and(before).and_then(|before| Ok((before, look()?))) {

@@ -1,7 +1,7 @@
 //! Tries one state: starts the servers on it, reads, writes, kills them, starts them again, and reads again.
 //!
 //! As long as the servers come back in their usual time, only the residents are used. If they do not, the steps of an ordinary run take
-//! over, with all their patience. So the quick way can pass a state, but never accuse one.
+//! over, with their whole time limits. So the quick way can pass a state, but never accuse one.
 
 use std::{
     collections::BTreeSet,
@@ -38,7 +38,7 @@ use super::{
     crash::{Crash, DOWN, Fault, Stage},
     origin::{Origin, Task},
     queue::Class,
-    trial_runner::{Start, TrialRunner, When},
+    trial_runner::{Start, TrialRunner, ExitPhase},
 };
 use crate::{
     context, drive,
@@ -156,18 +156,18 @@ impl Log {
     /// Begins a record whose times count from `zero`.
     pub(super) fn new(
         plan: &Plan<'_>,
-        bench: &TrialRunner,
+        runner: &TrialRunner,
         service: &Service,
         zero: Instant,
     ) -> Result<Self, Failure> {
         let now = chrono::Utc::now();
-        let dir = bench
+        let dir = runner
             .store
             .create("crash", "state", now, &run_suffix(now, random()?))?;
         let watch = context::watch(
             plan.config,
             service,
-            (&dir, &bench.cluster, RunClock::since(zero)),
+            (&dir, &runner.cluster, RunClock::since(zero)),
             &Arc::new(plan.ui.muted()),
         );
         let runtime = tokio::runtime::Builder::new_current_thread()
@@ -182,7 +182,7 @@ impl Log {
             runtime: runtime
                 .map_err(|e| Failure::infrastructure(format!("cannot start threads: {e}")))?,
             settle: context::settle(plan.config, service),
-            injector: Arc::new(watch.without_faults(bench.store.root())?),
+            injector: Arc::new(watch.without_faults(runner.store.root())?),
             written: 0,
             watch,
         })
@@ -247,15 +247,15 @@ impl Log {
             facts: history::fault::Facts::default(),
             what: format!("kill -9 {}{why}", self.meta.nodes.join(" ")),
             nodes: self.meta.nodes.clone(),
-            told: Vec::new(),
+            node_reports: Vec::new(),
             verified: (true, "the processes are gone".to_owned()),
             times,
         }
     }
 
     /// Notes each process that has ended by itself.
-    pub(super) fn look(&self, bench: &TrialRunner) {
-        bench
+    pub(super) fn look(&self, runner: &TrialRunner) {
+        runner
             .cluster
             .nodes()
             .iter()
@@ -264,7 +264,7 @@ impl Log {
     }
 
     /// Notes that processes have ended after the time `alive`. Returns the shape of their last words.
-    pub(super) fn ended(&self, all: &[(Node, String)], alive: Nanos, when: When) -> String {
+    pub(super) fn ended(&self, all: &[(Node, String)], alive: Nanos, when: ExitPhase) -> String {
         let note = |(node, ending): &(Node, String)| {
             let (seen, said) = (self.watch.clock.now(), self.watch.last_words(&node.name));
             let shape = signature::shape(said.reason().unwrap_or_default()) + ending;
@@ -274,12 +274,12 @@ impl Log {
                 seen,
                 ending: ending.clone(),
                 when: match when {
-                    When::Running => ExitContext::Running,
-                    When::Starting | When::Retried => ExitContext::Starting,
+                    ExitPhase::Running => ExitContext::Running,
+                    ExitPhase::Starting | ExitPhase::Retried => ExitContext::Starting,
                 },
                 restarted_by: self.faults.last().map(|it| it.fault),
             };
-            if when == When::Retried {
+            if when == ExitPhase::Retried {
                 self.watch.record(&Entry::Retried(exit.clone()));
             }
             self.watch.record(&Entry::Exit(Ended {
@@ -425,8 +425,8 @@ impl TrialRunner {
         });
         let fresh = fresh.flatten().transpose()?;
         let records = attempt.records && stage != Stage::Unformed;
-        self.residents.rewind()?;
-        self.residents.fill(
+        self.trial_nodes.rewind()?;
+        self.trial_nodes.fill(
             &attempt.fillings,
             records.then_some(plan.config.run.write_back.0),
         )?;
@@ -462,9 +462,9 @@ impl TrialRunner {
         if let ServerRun::Served = lived {
             let (clock, journal) = (trial.log.watch.clock, trial.log.journal()?);
             let killing = clock.now();
-            self.residents.kill()?;
+            self.trial_nodes.kill()?;
             if let Some(ready) = trial.ready.filter(|_| records) {
-                let traces = self.residents.traces()?;
+                let traces = self.trial_nodes.traces()?;
                 recovery = Some(Origin {
                     recording: Recording::recovery(
                         attempt.fillings.clone(),
@@ -472,7 +472,7 @@ impl TrialRunner {
                         began,
                         Instant::now(),
                     ),
-                    places: self.residents.places(),
+                    places: self.trial_nodes.places(),
                     zero,
                     journal: journal.clone(),
                     faults: trial.crash.faults.clone(),
@@ -526,14 +526,14 @@ impl TrialRunner {
         stage: Stage,
     ) -> Result<Start, Failure> {
         let system = fresh.unwrap_or(&self.service).system();
-        self.residents.start()?;
+        self.trial_nodes.start()?;
         let check = || match stage {
             Stage::Unformed => Ok(()),
             Stage::Unprepared | Stage::Working => {
                 system.check_health(&self.cluster, Duration::ZERO)
             }
         };
-        self.residents
+        self.trial_nodes
             .await_start(self.usual * 3 + SLACK, &plan.stop, check)
     }
 }
@@ -542,7 +542,7 @@ impl Trial<'_> {
     /// Follows the servers from a start until they have answered the calls. `journal` has the calls so far.
     fn live(
         &mut self,
-        bench: &mut TrialRunner,
+        runner: &mut TrialRunner,
         fresh: Option<&Service>,
         start: Start,
         journal: &[u8],
@@ -562,7 +562,7 @@ impl Trial<'_> {
             Start::Serves => None,
             Start::Late(_) if self.crash.stage == Stage::Unformed => None,
             Start::Late(answer) => {
-                if let [node] = bench.cluster.members() {
+                if let [node] = runner.cluster.members() {
                     let said = self.log.watch.last_words(&node.name);
                     self.warning = signature::shape(said.warning().unwrap_or_default());
                 }
@@ -584,7 +584,7 @@ impl Trial<'_> {
                 return Ok(ServerRun::Early(end));
             }
             match ended.filter(|_| self.crash.stage == Stage::Unformed) {
-                Some(ended) => recovered = self.start_again(bench, &ended)?,
+                Some(ended) => recovered = self.start_again(runner, &ended)?,
                 None => recovered = self.log.runtime.block_on(recovering.serves()),
             }
         } else if self.crash.stage == Stage::Unformed {
@@ -592,20 +592,20 @@ impl Trial<'_> {
             return Ok(ServerRun::Early(End::Passed));
         }
         recovered.failure.take().map_or(Ok(()), Err)?;
-        let service = fresh.unwrap_or(&bench.service);
-        let is_alone = bench.cluster.members().len() == 1;
+        let service = fresh.unwrap_or(&runner.service);
+        let is_alone = runner.cluster.members().len() == 1;
         let is_lost = recovered.lost || is_alone && !recovered.is_whole() || plan.stop.is_stopped();
         if is_first
             && !is_lost
             && self.crash.stage == Stage::Unprepared
-            && let Err(failure) = plan.prepare(service, &bench.cluster)
+            && let Err(failure) = plan.prepare(service, &runner.cluster)
         {
             return Ok(ServerRun::Early(End::Undecided(failure.message)));
         }
         let mut clients = self.log.clients(
             plan,
             service,
-            bench.lacks.clone(),
+            runner.lacks.clone(),
             Some(past),
             Duration::ZERO,
         )?;
@@ -648,12 +648,12 @@ impl Trial<'_> {
             true => {
                 _ = self
                     .log
-                    .ended(&bench.residents.ended()?, ready, When::Running);
-                if bench.residents.have_deaths()? {
+                    .ended(&runner.trial_nodes.ended()?, ready, ExitPhase::Running);
+                if runner.trial_nodes.have_deaths()? {
                     self.log.watch.count_all_dead();
                 }
             }
-            false => self.log.look(bench),
+            false => self.log.look(runner),
         }
         let is_over = is_lost
             || recovered.lost
@@ -668,13 +668,13 @@ impl Trial<'_> {
     /// Starts a server again that has ended at its start, and cannot be asked for more than to stay.
     fn start_again(
         &self,
-        bench: &mut TrialRunner,
+        runner: &mut TrialRunner,
         ended: &[(Node, String)],
     ) -> Result<Recovered, Failure> {
         let from = self.log.watch.clock.now();
-        bench.residents.kill()?;
-        if let Start::Ended(again, _) = bench.start(self.plan, None, Stage::Unformed)? {
-            self.log.ended(&again, from, When::Starting);
+        runner.trial_nodes.kill()?;
+        if let Start::Ended(again, _) = runner.start(self.plan, None, Stage::Unformed)? {
+            self.log.ended(&again, from, ExitPhase::Starting);
             let twice = again
                 .into_iter()
                 .filter(|(node, _)| ended.iter().any(|it| it.0 == *node));

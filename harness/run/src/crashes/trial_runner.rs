@@ -21,7 +21,7 @@ use crate::{heal::complaint, provision::PendingFacts, start::HEALTHY};
 /// The longest wait for one node, after which the others are looked at.
 const WAIT_PER_NODE: Duration = Duration::from_millis(50);
 /// The time for which a system is asked again if it says that something is lost.
-const SECOND_LOOK: Duration = Duration::from_millis(300);
+const RECHECK_TIME: Duration = Duration::from_millis(300);
 
 /// The time within which a process ends right after its start. It is about that of the script with which a live run starts one.
 const AT_ONCE: Duration = Duration::from_millis(250);
@@ -33,7 +33,7 @@ type Packed = (String, Vec<Vec<u8>>);
 pub(super) struct TrialRunner {
     pub(super) cluster: Cluster,
     pub(super) service: Service,
-    pub(super) residents: Residents,
+    pub(super) trial_nodes: TrialNodes,
     later: PendingFacts,
     pub(super) lacks: Lacks,
     /// The time in which the servers usually come back.
@@ -44,7 +44,7 @@ pub(super) struct TrialRunner {
     _capabilities: Capabilities,
 }
 
-struct Resident {
+struct TrialNode {
     node: Node,
     link: Link,
     data: Vec<String>,
@@ -54,12 +54,12 @@ struct Resident {
     is_idle: bool,
 }
 
-/// The residents of all nodes.
-pub(super) struct Residents(Vec<Resident>);
+/// All nodes of a lab, each with the link to its resident process.
+pub(super) struct TrialNodes(Vec<TrialNode>);
 
 /// When a process has ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum When {
+pub(super) enum ExitPhase {
     Running,
     Starting,
     /// So early in its start that the next start is tried.
@@ -70,7 +70,7 @@ pub(super) enum When {
 pub(super) enum Start {
     Serves,
     /// The processes of these nodes have ended, each in this way. Nothing is left of them.
-    Ended(Vec<(Node, String)>, When),
+    Ended(Vec<(Node, String)>, ExitPhase),
     /// They took longer than usual. The health check said this.
     Late(String),
 }
@@ -98,7 +98,7 @@ impl TrialRunner {
                 ))
             })?
             .capabilities;
-        let mut residents = Vec::new();
+        let mut trial_nodes = Vec::new();
         for node in cluster.nodes() {
             let server = server(system, node).ok_or_else(|| {
                 refused(format!(
@@ -108,7 +108,7 @@ impl TrialRunner {
             })?;
             let (node, data) = (node.clone(), server.data.clone());
             let link = Link::through(&**cluster.remote(&node.name), server).map_err(broken)?;
-            residents.push(Resident {
+            trial_nodes.push(TrialNode {
                 node,
                 link,
                 data,
@@ -119,7 +119,7 @@ impl TrialRunner {
         Ok(Self {
             cluster,
             service,
-            residents: Residents(residents),
+            trial_nodes: TrialNodes(trial_nodes),
             later,
             lacks: Lacks::default(),
             usual: Duration::ZERO,
@@ -139,15 +139,15 @@ impl TrialRunner {
         system.start(&self.cluster)?;
         crate::start::await_healthy(&self.cluster, &system, patient)?;
         let mut last = None;
-        for resident in &mut self.residents.0 {
-            resident.listens = resident.link.life(WAIT_PER_NODE).map_err(broken)? == Life::Listens;
-            last = last.max(Some(resident.link.began().map_err(broken)?));
+        for trial_node in &mut self.trial_nodes.0 {
+            trial_node.listens = trial_node.link.life(WAIT_PER_NODE).map_err(broken)? == Life::Listens;
+            last = last.max(Some(trial_node.link.began().map_err(broken)?));
         }
         let began = last.expect("a lab has a node");
         self.usual = began.elapsed().min(HEALTHY);
         self.lacks = plan.prepare(&self.service, &self.cluster)?;
         self.later.learn(&mut self.cluster, &mut self.service)?;
-        self.residents
+        self.trial_nodes
             .0
             .iter_mut()
             .for_each(|it| it.is_idle = !self.cluster.nodes().contains(&it.node));
@@ -172,10 +172,10 @@ fn server(system: &dyn System, node: &Node) -> Option<Server> {
     Some(server)
 }
 
-impl Residents {
+impl TrialNodes {
     fn each<T>(
         &mut self,
-        mut ask: impl FnMut(&mut Resident) -> io::Result<T>,
+        mut ask: impl FnMut(&mut TrialNode) -> io::Result<T>,
     ) -> Result<Vec<T>, Failure> {
         self.0
             .iter_mut()
@@ -185,7 +185,7 @@ impl Residents {
 
     /// Returns the node of each data directory. If a node has several, also returns their paths.
     pub(super) fn places(&self) -> Vec<(String, String)> {
-        let of = |it: &Resident, dir| {
+        let of = |it: &TrialNode, dir| {
             (
                 it.node.name.clone(),
                 if it.data.len() > 1 {
@@ -271,12 +271,12 @@ impl Residents {
         let mut silent = Vec::from_iter((0..self.0.len()).filter(|at| self.0[*at].listens));
         loop {
             let answer = match silent.last().map(|at| &mut self.0[*at]) {
-                Some(resident) => {
-                    if resident.link.life(WAIT_PER_NODE).map_err(broken)? == Life::Listens {
+                Some(trial_node) => {
+                    if trial_node.link.life(WAIT_PER_NODE).map_err(broken)? == Life::Listens {
                         silent.pop();
                         continue;
                     }
-                    format!("{} accepts no connections", resident.node)
+                    format!("{} accepts no connections", trial_node.node)
                 }
                 None => {
                     let Err(illness) = check() else {
@@ -299,11 +299,11 @@ impl Residents {
                     std::thread::sleep(left);
                     ended.extend(self.ended()?);
                 }
-                let when = left.map_or(When::Starting, |_| When::Retried);
+                let when = left.map_or(ExitPhase::Starting, |_| ExitPhase::Retried);
                 return Ok(Start::Ended(ended, when));
             }
             if began.elapsed() >= within
-                || lost.is_some_and(|since| since.elapsed() >= SECOND_LOOK)
+                || lost.is_some_and(|since| since.elapsed() >= RECHECK_TIME)
                 || stop.is_stopped()
             {
                 return Ok(Start::Late(answer));

@@ -1,4 +1,4 @@
-//! What the benches of a run share: the states that wait, and the results so far.
+//! What the labs of a run share: the states that wait, and the results so far.
 
 use std::{
     collections::HashMap,
@@ -24,12 +24,12 @@ const MEMORY: u64 = 1 << 30;
 const BUGS: usize = 8;
 
 pub(super) struct WorkQueue {
-    shared: Mutex<Shared>,
+    shared: Mutex<QueueState>,
     news: Condvar,
     causes: Mutex<Causes>,
 }
 
-pub(super) struct Shared {
+pub(super) struct QueueState {
     queue: Queue<Task>,
     pub(super) tally: Tally,
     /// The number of states that are being tried, and one more until the first states are there.
@@ -59,7 +59,7 @@ pub(super) type Trouble = (String, bool);
 
 impl WorkQueue {
     pub(super) fn new(plan: &Plan<'_>) -> Self {
-        let shared = Shared {
+        let shared = QueueState {
             queue: Queue::new(plan.seed.derive("states")),
             tally: Tally::default(),
             busy: 1,
@@ -82,11 +82,11 @@ impl WorkQueue {
         }
     }
 
-    pub(super) fn lock(&self) -> MutexGuard<'_, Shared> {
+    pub(super) fn lock(&self) -> MutexGuard<'_, QueueState> {
         self.shared.lock()
     }
 
-    /// Returns what is known about causes. Only one bench at a time makes experiments, so that none are made twice.
+    /// Returns what is known about causes. Only one lab at a time makes experiments, so that none are made twice.
     pub(super) fn causes(&self) -> MutexGuard<'_, Causes> {
         self.causes.lock()
     }
@@ -225,7 +225,7 @@ impl WorkQueue {
     }
 }
 
-impl Shared {
+impl QueueState {
     fn add(&mut self, tasks: Vec<(Class, Task)>) {
         self.tally.states += tasks.len() as u64;
         self.has_sought_in_recovery |= tasks

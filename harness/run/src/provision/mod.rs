@@ -320,7 +320,7 @@ fn served(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
         adapter,
         later: PendingFacts {
             space: Some(space.clone()),
-            housing: None,
+            runtime: None,
         },
         space: Some(space),
         ..Provisioned::new(access.connect()?, access, service)
@@ -379,7 +379,7 @@ fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
             Provisioned {
                 later: PendingFacts {
                     space: Some(space),
-                    housing: None,
+                    runtime: None,
                 },
                 ..Provisioned::new(cluster, access, service)
             }

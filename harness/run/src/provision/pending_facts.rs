@@ -14,13 +14,13 @@ use reports::RunMeta;
 pub(crate) struct PendingFacts {
     /// The way to the servers, if their settings are not those that a built-in target gives them.
     pub(crate) space: Option<Space>,
-    pub(super) housing: Option<Arc<dyn Runtime>>,
+    pub(super) runtime: Option<Arc<dyn Runtime>>,
 }
 
 impl PendingFacts {
     /// See [`Runtime::confirm`].
     pub(crate) fn confirm(&self) -> Result<(), Failure> {
-        self.housing.as_ref().map_or(Ok(()), |it| it.confirm())
+        self.runtime.as_ref().map_or(Ok(()), |it| it.confirm())
     }
 
     /// Brings a cluster and its service up to date. The servers must be healthy.
@@ -33,16 +33,16 @@ impl PendingFacts {
         if let Some(space) = &self.space {
             service.learn(space.service()?);
         }
-        if let Some(housing) = &self.housing {
+        if let Some(runtime) = &self.runtime {
             let others = &cluster.nodes()[cluster.members().len()..];
             let is_done = |name: &str| {
                 others
                     .iter()
-                    .any(|it| it.name == name && housing.is_done(it))
+                    .any(|it| it.name == name && runtime.is_done(it))
             };
             let layout = cluster.layout().keeping(|name| !is_done(name));
             *cluster = cluster.clone().with_layout(&layout);
-            housing
+            runtime
                 .warnings()
                 .into_iter()
                 .for_each(|it| service.warn(it));

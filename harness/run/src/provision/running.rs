@@ -64,7 +64,7 @@ pub(super) fn contained(
         .for_each(|it| ui.warn(it));
     at.truncate(cluster.members().len());
     let own = found.pods.as_ref().map(|pods| pods.addresses());
-    let mut provisioned = housed(
+    let mut provisioned = in_runtime(
         entry,
         config,
         (cluster, access, roles),
@@ -99,9 +99,9 @@ pub(super) fn composed(
         project = by_answers(project, usual_port(entry, &config)?, &mut config, &all, ui)?;
     }
     project.cast().iter().for_each(|line| ui.note(line));
-    let housing = project.on(&all)?;
-    let (cluster, roles) = roles::in_containers(housing.cluster(), &config, &|node, port| {
-        housing.door(node, port)
+    let runtime = project.on(&all)?;
+    let (cluster, roles) = roles::in_containers(runtime.cluster(), &config, &|node, port| {
+        runtime.door(node, port)
     })?;
     roles::lines(cluster.layout(), &[])
         .iter()
@@ -110,13 +110,13 @@ pub(super) fn composed(
         .iter()
         .for_each(|it| ui.warn(it));
     have_tools(&cluster)?;
-    housing.wire()?;
-    let mut provisioned = housed(
+    runtime.wire()?;
+    let mut provisioned = in_runtime(
         entry,
         &config,
         (cluster, access, roles),
-        housing.addresses(),
-        Arc::new(housing),
+        runtime.addresses(),
+        Arc::new(runtime),
         None,
     )?;
     (provisioned.space, provisioned.held._lab) = (None, lab);
@@ -135,7 +135,7 @@ fn by_answers(
         "starting the containers once, to ask {} for data; --members saves this time",
         project.doubtful().join(", ")
     ));
-    let ask = |at: Address, patience| {
+    let ask = |at: Address, timeout| {
         let service = Space::on(
             &config.target,
             &[Node::new(at.to_string(), &at.host)],
@@ -145,7 +145,7 @@ fn by_answers(
         .map_err(|e| e.message)?;
         service
             .system()
-            .await_healthy(lab, patience)
+            .await_healthy(lab, timeout)
             .map_err(|e| e.to_string())
     };
     let (members, dropped) = project.call_roll(lab, &ask)?;
@@ -182,7 +182,7 @@ pub(super) fn supervised(
     }
     one_each(at.len(), cluster.nodes().len())?;
     let servers = Supervisors::find(described, &cluster, at.iter().map(|at| at.port), ui)?;
-    let mut provisioned = housed(
+    let mut provisioned = in_runtime(
         entry,
         config,
         (cluster, access, None),
@@ -194,14 +194,14 @@ pub(super) fn supervised(
     Ok(provisioned)
 }
 
-/// Prepares a system that `housing` runs. Clients reach its nodes at the addresses `at`. If these exist only while this process
+/// Prepares a system that `runtime` runs. Clients reach its nodes at the addresses `at`. If these exist only while this process
 /// runs, `own` has the lasting ones.
-fn housed(
+fn in_runtime(
     entry: &RegisteredTarget,
     config: &Config,
     (cluster, access, roles): (Cluster, Access, Option<Contained>),
     at: Vec<Address>,
-    housing: Arc<dyn Runtime>,
+    runtime: Arc<dyn Runtime>,
     own: Option<Vec<std::net::SocketAddr>>,
 ) -> Result<Provisioned, Failure> {
     let file = (entry.kind == TargetKind::Adapter)
@@ -211,7 +211,7 @@ fn housed(
     let around = |system: &Arc<dyn System>, each| -> Arc<dyn System> {
         Arc::new(RunningSystem {
             each,
-            ..RunningSystem::new(system, &nodes, Arc::clone(&housing), roles.clone())
+            ..RunningSystem::new(system, &nodes, Arc::clone(&runtime), roles.clone())
         })
     };
     let mut provisioned = match file.as_ref().filter(|_| entry.has_own_calls()) {
@@ -225,7 +225,7 @@ fn housed(
                 system.addresses().clone(),
                 config.run.op_timeout.0,
             );
-            let target = target.keys_from(if housing.is_ours() { 0 } else { fresh_keys() });
+            let target = target.keys_from(if runtime.is_ours() { 0 } else { fresh_keys() });
             let (complaints, system): (_, Arc<dyn System>) =
                 (target.complaints(), Arc::new(system));
             Provisioned {
@@ -239,7 +239,7 @@ fn housed(
         }
         None => {
             let mut space = Space::on(&config.target, &members, at);
-            if housing.is_ours() {
+            if runtime.is_ours() {
                 space = space.called(OURS);
             }
             let service = space.service()?;
@@ -261,6 +261,6 @@ fn housed(
             provisioned
         }
     };
-    (provisioned.adapter, provisioned.later.housing) = (file, Some(housing));
+    (provisioned.adapter, provisioned.later.runtime) = (file, Some(runtime));
     Ok(provisioned)
 }

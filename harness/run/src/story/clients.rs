@@ -75,11 +75,11 @@ impl Clients {
         + 'static,
     ) -> Option<T> {
         self.let_go();
-        let (tell, told) = mpsc::channel();
+        let (sender, receiver) = mpsc::channel();
         self.order(Box::new(move |context, clients| {
-            Box::pin(async move { work(context, clients).await.map(|it| _ = tell.send(it)) })
+            Box::pin(async move { work(context, clients).await.map(|it| _ = sender.send(it)) })
         }));
-        told.recv().inspect_err(|_| self.enough.stop()).ok()
+        receiver.recv().inspect_err(|_| self.enough.stop()).ok()
     }
 
     /// Ends the calls for good, without waiting as long as patient clients would.

@@ -85,8 +85,8 @@ impl<'a> StepCalls<'a> for SearchRun<'a> {
         &mut self.interpreter
     }
 
-    fn call(&mut self, told: &mut StepRecord, _: &[usize]) -> bool {
-        match (&told.step.verb, told.step.lasting) {
+    fn call(&mut self, step_record: &mut StepRecord, _: &[usize]) -> bool {
+        match (&step_record.step.verb, step_record.step.lasting) {
             (Verb::Calls(calls), Some(least)) => self.await_calls(*calls, least.of(Duration::ZERO)),
             (Verb::Settle, _) => return self.end_episode(),
             _ => {}

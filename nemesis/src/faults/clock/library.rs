@@ -9,7 +9,7 @@ use std::time::Duration;
 use control::{Node, RemoteExt};
 use serde::{Deserialize, Serialize};
 
-use super::{ASKED, Deed, WrongClock, clock, measured};
+use super::{ASKED, ClockError, WrongClock, clock, measured};
 use crate::{
     Case, Faketime,
     plan::{Action, Expect, Skip, View},
@@ -110,11 +110,11 @@ pub(super) fn is_meant(fault: &WrongClock, view: &View<'_>, node: &Node) -> bool
 }
 
 /// Returns the action that uses libfaketime to make the clocks of the target's processes on `node` jump.
-pub(super) fn set(view: &View<'_>, node: &Node, deed: &Deed) -> Result<Action, Skip> {
+pub(super) fn set(view: &View<'_>, node: &Node, clock_error: &ClockError) -> Result<Action, Skip> {
     let helper = view.helper(node)?;
     let processes = view.system.processes();
     let files = processes.and_then(|p| p.environment_file(node).zip(p.pid_file(node)));
-    let (Some((file, pid_file)), Deed::Jump(milliseconds)) = (files, deed) else {
+    let (Some((file, pid_file)), ClockError::Jump(milliseconds)) = (files, clock_error) else {
         return Err(Skip(format!("the clocks of {node} can only jump")));
     };
     let set =
@@ -126,7 +126,7 @@ pub(super) fn set(view: &View<'_>, node: &Node, deed: &Deed) -> Result<Action, S
         probe: measured(
             node,
             clock(helper, ["library", "probe", &file, &pid_file]),
-            deed.expect(ASKED),
+            clock_error.expect(ASKED),
             Expect::Between(-ASKED, ASKED),
         ),
     })

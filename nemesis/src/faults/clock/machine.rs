@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, fs, time::Duration};
 
 use control::{Command, Node, RemoteExt};
 
-use super::{Deed, EXACT};
+use super::{ClockError, EXACT};
 use crate::{
     Case,
     faults::on_node::effect,
@@ -95,7 +95,7 @@ pub(super) fn set(node: &Node, helper: &str, milliseconds: i64) -> Action {
         probe: effect(
             node,
             script(WRONG_BY, &[]),
-            Deed::Jump(milliseconds).expect(EXACT),
+            ClockError::Jump(milliseconds).expect(EXACT),
             Expect::Between(0, 0),
         ),
     }

@@ -111,7 +111,7 @@ const EXACT: i64 = 2;
 const ASKED: i64 = 9;
 
 /// The planned error of one node's clock.
-enum Deed {
+enum ClockError {
     /// The error in milliseconds.
     Jump(i64),
     /// The error and the period, both in milliseconds.
@@ -187,15 +187,15 @@ impl Fault for WrongClock {
             let with_library =
                 own.is_none() && !self.machine && library::is_meant(self, view, node);
             let only_jump = with_library || self.only_jump(view.system);
-            let deed = self.deed(only_jump, &mut rng)?;
-            words.push(format!("{} {}", node.name, deed.words()));
-            actions.push(match (own, &deed) {
-                (Some(clocks), Deed::Jump(milliseconds)) => told(clocks, node, *milliseconds),
-                (None, Deed::Jump(milliseconds)) if self.machine => {
+            let clock_error = self.clock_error(only_jump, &mut rng)?;
+            words.push(format!("{} {}", node.name, clock_error.words()));
+            actions.push(match (own, &clock_error) {
+                (Some(clocks), ClockError::Jump(milliseconds)) => told(clocks, node, *milliseconds),
+                (None, ClockError::Jump(milliseconds)) if self.machine => {
                     machine::set(node, view.helper(node)?, *milliseconds)
                 }
-                _ if with_library => library::set(view, node, &deed)?,
-                _ => rewritten(view, node, &deed, seed)?,
+                _ if with_library => library::set(view, node, &clock_error)?,
+                _ => rewritten(view, node, &clock_error, seed)?,
             });
         }
         let plan = Plan {
@@ -240,22 +240,22 @@ impl WrongClock {
         asked.iter().filter(possible).copied().collect()
     }
 
-    fn deed(&self, only_jump: bool, rng: &mut Pcg64) -> Result<Deed, Skip> {
+    fn clock_error(&self, only_jump: bool, rng: &mut Pcg64) -> Result<ClockError, Skip> {
         let ways = self.ways(only_jump);
         let way = ways.choose(rng);
         let way = *way.ok_or_else(|| Skip("these clocks can only jump".into()))?;
         let by = milliseconds(self.by.unwrap_or(BY), rng).cast_signed();
         Ok(match way {
-            Wrong::Ahead => Deed::Jump(by),
-            Wrong::Back => Deed::Jump(-by),
+            Wrong::Ahead => ClockError::Jump(by),
+            Wrong::Back => ClockError::Jump(-by),
             Wrong::Strobe => {
                 let by = if rng.random() { by } else { -by };
-                Deed::Strobe(by, milliseconds(self.period.unwrap_or(PERIOD), rng))
+                ClockError::Strobe(by, milliseconds(self.period.unwrap_or(PERIOD), rng))
             }
             Wrong::Drift => {
                 let most = self.drift.unwrap_or(DRIFT).max(LEAST_DRIFT);
                 let rate = i64::from(rng.random_range(LEAST_DRIFT..=most));
-                Deed::Drift(if rng.random() { rate } else { -rate })
+                ClockError::Drift(if rng.random() { rate } else { -rate })
             }
         })
     }
@@ -299,7 +299,7 @@ impl WrongClock {
     }
 }
 
-impl Deed {
+impl ClockError {
     /// Describes the error for people.
     fn words(&self) -> String {
         let time = |milliseconds: u64| Time(Duration::from_millis(milliseconds));
@@ -379,14 +379,14 @@ fn told(clocks: &dyn Clocks, node: &Node, milliseconds: i64) -> Action {
         probe: measured(
             node,
             clocks.wrong_by(node),
-            Deed::Jump(milliseconds).expect(ASKED),
+            ClockError::Jump(milliseconds).expect(ASKED),
             Expect::Between(-ASKED, ASKED),
         ),
     }
 }
 
 /// Returns the action that changes the clocks of the processes.
-fn rewritten(view: &View<'_>, node: &Node, deed: &Deed, seed: u64) -> Result<Action, Skip> {
+fn rewritten(view: &View<'_>, node: &Node, clock_error: &ClockError, seed: u64) -> Result<Action, Skip> {
     let helper = view.helper(node)?;
     let file = pid_file(view.system, node).ok_or_else(|| {
         Skip(format!(
@@ -401,7 +401,7 @@ fn rewritten(view: &View<'_>, node: &Node, deed: &Deed, seed: u64) -> Result<Act
         words
     };
     let mut apply = aimed("apply");
-    apply.extend(deed.options());
+    apply.extend(clock_error.options());
     Ok(Action {
         node: node.name.clone(),
         apply: clock(helper, apply),
@@ -409,7 +409,7 @@ fn rewritten(view: &View<'_>, node: &Node, deed: &Deed, seed: u64) -> Result<Act
         probe: measured(
             node,
             clock(helper, aimed("probe")),
-            deed.expect(EXACT),
+            clock_error.expect(EXACT),
             Expect::Between(0, 0),
         ),
     })

@@ -37,7 +37,7 @@ pub(crate) fn detect(
 }
 
 /// The tools for shaping packets that all nodes support.
-struct Found {
+struct ShapingTools {
     /// The preferred tool: netem if all nodes support it, and otherwise the delayer.
     means: Method,
     /// Whether all nodes support the delayer.
@@ -49,7 +49,7 @@ struct Found {
 fn means(
     cluster: &Cluster,
     addresses: impl Iterator<Item = IpAddr>,
-) -> Result<Found, Vec<NoFilter>> {
+) -> Result<ShapingTools, Vec<NoFilter>> {
     let script = format!(
         "{}{}\nlook_netem \"$@\"\nlook_delayer",
         Method::LOOK_NETEM,
@@ -61,7 +61,7 @@ fn means(
         .deadline(Duration::from_secs(20));
     // Two trials on one host would disturb each other.
     let mut nodes = cluster.nodes().to_vec();
-    nodes.retain(|it| hosts::elder(cluster, it).is_none());
+    nodes.retain(|it| hosts::first_on_host(cluster, it).is_none());
     let answers = cluster.on_each(&nodes, |_, remote| match remote.container() {
         Some(container) => remote.exec(&container.within(look.clone())),
         None => remote.exec(&look),
@@ -91,7 +91,7 @@ fn means(
             });
         }
     }
-    let found = |means| Found {
+    let found = |means| ShapingTools {
         means,
         delayer,
         doubles,

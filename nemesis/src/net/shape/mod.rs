@@ -158,7 +158,7 @@ impl Shaper {
 
     /// Returns the commands that shape the packets between `node` and each of these peers. They affect the packets that `node`
     /// sends (netem) or receives (delayer).
-    pub(crate) fn deed(
+    pub(crate) fn shaping_commands(
         &self,
         (means, layer): (Method, Layer),
         fault: &str,
@@ -174,7 +174,7 @@ impl Shaper {
             })
             .collect();
         let name = &node.name;
-        let deed = match means {
+        let commands = match means {
             Method::Netem => ShapingCommands {
                 apply: netem::apply(fault, name, &treated),
                 undo: netem::undo(fault, name),
@@ -188,11 +188,11 @@ impl Shaper {
         };
         match self.containers.get(node) {
             Some(container) => ShapingCommands {
-                apply: container.cut(fault, deed.apply),
-                undo: container.unshape(fault, deed.undo),
-                state: container.shaped(fault, deed.state),
+                apply: container.cut(fault, commands.apply),
+                undo: container.unshape(fault, commands.undo),
+                state: container.shaped(fault, commands.state),
             },
-            None => deed,
+            None => commands,
         }
     }
 }
@@ -226,18 +226,18 @@ mod tests {
         }
     }
 
-    fn deed(means: Method, layer: Layer, peers: &[(&Node, &Effect)]) -> ShapingCommands {
+    fn shaping_commands(means: Method, layer: Layer, peers: &[(&Node, &Effect)]) -> ShapingCommands {
         let n1 = node(1);
-        shaper(means).deed((means, layer), "f3", (&n1, "/opt/schism"), 9, peers)
+        shaper(means).shaping_commands((means, layer), "f3", (&n1, "/opt/schism"), 9, peers)
     }
 
     #[test]
     fn netem_is_told_each_peer_with_its_effect() {
         let (n2, n3) = (node(2), node(3));
         let peers = [(&n2, &delay(40)), (&n3, &delay(70))];
-        let deed = deed(Method::Netem, Layer::Packets, &peers);
+        let commands = shaping_commands(Method::Netem, Layer::Packets, &peers);
         assert_eq!(
-            deed.apply.argv[4..],
+            commands.apply.argv[4..],
             [
                 "/run/schism/packets/f3-n1.tc",
                 "schism-f3",
@@ -245,8 +245,8 @@ mod tests {
                 "10.0.0.3,fd00::3 netem limit 100000 delay 70000us",
             ]
         );
-        assert_eq!(deed.undo.argv[4..], deed.apply.argv[4..6]);
-        assert!(deed.undo.root && deed.undo.idempotent);
+        assert_eq!(commands.undo.argv[4..], commands.apply.argv[4..6]);
+        assert!(commands.undo.root && commands.undo.idempotent);
     }
 
     #[test]
@@ -256,11 +256,11 @@ mod tests {
             (Layer::Packets, "mangle", "21000"),
             (Layer::Distance, "raw", "23000"),
         ] {
-            let deed = deed(Method::Delayer, layer, &[(&n2, &delay(40))]);
+            let commands = shaping_commands(Method::Delayer, layer, &[(&n2, &delay(40))]);
             let place = [table, "schism_f3", "/run/schism/packets/f3-n1.pid"];
             let rest = ["/opt/schism", "9", queue, "10.0.0.2,fd00::2 delay=40000"];
-            assert_eq!(deed.apply.argv[4..], [&place[..], &rest].concat());
-            assert_eq!(deed.undo.argv[4..], place);
+            assert_eq!(commands.apply.argv[4..], [&place[..], &rest].concat());
+            assert_eq!(commands.undo.argv[4..], place);
         }
     }
 

@@ -6,7 +6,7 @@ const CLIENTS: &str = "10.0.0.9";
 
 /// Returns node `n`, whose server listens at 2379 for clients and at 2380 for peers. Each socket is `HOLDER LOCAL REMOTE`. The holder
 /// is `db`, `proxy`, or `-` for a closed socket; the remote end of a listener is `*`.
-fn station(n: usize, sockets: &[&str]) -> NodeSockets {
+fn sockets_of(n: usize, sockets: &[&str]) -> NodeSockets {
     let hex = |text: &str| {
         let at: std::net::SocketAddrV4 = text.replace('*', "0.0.0.0:0").parse().unwrap();
         format!("{:08X}:{:04X}", at.ip().to_bits().swap_bytes(), at.port())
@@ -37,9 +37,9 @@ fn station(n: usize, sockets: &[&str]) -> NodeSockets {
 
 /// Judges a fault on the link between n1 and n2.
 fn judge(traffic: &mut Traffic, nodes: [&[&str]; 3]) -> Result<usize, String> {
-    let stations = Vec::from_iter((1..).zip(nodes).map(|(n, it)| station(n, it)));
+    let node_sockets = Vec::from_iter((1..).zip(nodes).map(|(n, it)| sockets_of(n, it)));
     let scene = Endpoints {
-        stations: &stations,
+        node_sockets: &node_sockets,
         clients: &[CLIENTS.parse().unwrap()],
     };
     traffic.meets(&scene, &[("n2".into(), "n1".into())])

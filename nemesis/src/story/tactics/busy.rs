@@ -10,14 +10,14 @@ impl EpisodeGenerator {
         let follower = self.but(leader, 1);
         let others = self.but(&follower, usize::MAX);
         self.say(&format!("flood {others}"));
-        let ways = [Self::relapse, Self::bursts, Self::succession];
+        let ways = [Self::lose_leader_again, Self::bursts, Self::succession];
         let ways = &ways[..if self.must_crash { 2 } else { 3 }];
         self.pick(ways)(self, leader, &follower);
     }
 
     /// A follower with a slow disk loses its leader again and again, while it still has work from before. A leader that has just sent
     /// a snapshot may keep its log for a while, so the others take turns.
-    fn relapse(&mut self, leader: &str, follower: &str) {
+    fn lose_leader_again(&mut self, leader: &str, follower: &str) {
         let (others, second) = (
             self.but(follower, usize::MAX),
             self.but(&format!("{leader}+{follower}"), 1),
@@ -60,14 +60,14 @@ impl EpisodeGenerator {
     }
 
     pub(super) fn handover(&mut self, leader: &str) {
-        let heir = self.but(leader, 1);
+        let next_leader = self.but(leader, 1);
         let links = self.pick(&[
-            format!("busiest {heir} to all"),
-            format!("{heir} to {leader}"),
-            format!("{leader} to {heir}"),
+            format!("busiest {next_leader} to all"),
+            format!("{next_leader} to {leader}"),
+            format!("{leader} to {next_leader}"),
             format!("all to {leader}"),
         ]);
-        self.say(&format!("load; hold {links}; lead {heir}"));
+        self.say(&format!("load; hold {links}; lead {next_leader}"));
         // An operator's tools do not go by the pace of the servers.
         for _ in 0..3 {
             self.say("wait 0.3T; wait 300ms; read all");

@@ -31,9 +31,9 @@ impl EpisodeGenerator {
             let member = self.but("", 1);
             self.maybe(0.15, &format!("replace {member}; wait 0.2T"));
         }
-        // In a duel, two nodes take the lead from each other through the same voters, each with a long log of its own. That is figure 8
+        // With two candidates, these take the lead from each other through the same voters, each with a long log of its own. That is figure 8
         // of the paper on Raft.
-        let (restarts, is_duel) = self.pick(&[
+        let (restarts, has_two_candidates) = self.pick(&[
             (false, true),
             (false, true),
             (true, true),
@@ -41,16 +41,16 @@ impl EpisodeGenerator {
             (true, false),
             (false, false),
         ]);
-        let company = if is_duel {
+        let followers = if has_two_candidates {
             0
         } else {
             self.pick(&[0, self.majority() - 2, self.majority() - 1])
         };
-        let side = format!("{leader}+{}", self.but(&leader, company));
+        let side = format!("{leader}+{}", self.but(&leader, followers));
         self.say(&format!("hold {}", side.trim_end_matches('+')));
         let mut rivals: Option<String> = None;
-        for turn in 0..if is_duel { 3 } else { self.pick(&[3, 4, 5]) } {
-            let writes = if is_duel && turn == 0 {
+        for turn in 0..if has_two_candidates { 3 } else { self.pick(&[3, 4, 5]) } {
+            let writes = if has_two_candidates && turn == 0 {
                 16
             } else {
                 self.pick(&[1, 2, 4, 12])
@@ -58,7 +58,7 @@ impl EpisodeGenerator {
             self.say(&format!("send {writes} {leader}; wait 0.15T; hold all"));
             let group = rivals
                 .take()
-                .filter(|_| is_duel)
+                .filter(|_| has_two_candidates)
                 .unwrap_or_else(|| self.but(&leader, self.majority()));
             let (next, voters) = group.split_once('+').unwrap_or_default();
             rivals = Some(format!("{leader}+{voters}"));
@@ -69,7 +69,7 @@ impl EpisodeGenerator {
                 &format!("{crash} {struck}; start"),
             );
             self.maybe(
-                if is_duel { 1.0 } else { 0.7 },
+                if has_two_candidates { 1.0 } else { 0.7 },
                 &format!("reset {group} and {group}"),
             );
             self.say(&format!("elect {next} among {group}; read {leader}"));
@@ -79,7 +79,7 @@ impl EpisodeGenerator {
                 format!("drip {next} to {voters}"),
                 format!("heal {group} and {group}"),
             );
-            let then = match (is_duel, turn % 2) {
+            let then = match (has_two_candidates, turn % 2) {
                 (true, 0) => None,
                 (true, _) => Some(self.pick(&[drip.clone(), drip.clone(), drip, few(2), few(3)])),
                 (false, _) => self.pick(&[
@@ -154,16 +154,16 @@ impl EpisodeGenerator {
             "wait 2T"
         });
         // The follower is the only one to carry the last writes into the next term, so it shows whether the old data has undone them.
-        let carriers = format!(
+        let held_links = format!(
             "{leader}+{follower}+{}",
             self.but(&format!("{leader}+{follower}"), self.majority() - 2)
         );
-        let (carriers, group) = (
-            carriers.trim_end_matches('+'),
-            format!("{follower}+{}", self.but(&carriers, usize::MAX)),
+        let (held_links, group) = (
+            held_links.trim_end_matches('+'),
+            format!("{follower}+{}", self.but(&held_links, usize::MAX)),
         );
         self.say(&format!(
-            "hold {carriers}; calls 2 {leader}; heal {leader} and {follower}; wait 0.05T"
+            "hold {held_links}; calls 2 {leader}; heal {leader} and {follower}; wait 0.05T"
         ));
         self.maybe(
             f64::from(!self.must_crash),

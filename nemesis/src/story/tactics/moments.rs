@@ -16,9 +16,9 @@ use crate::{
 };
 
 /// The share of the episodes of other tactics that end with a strike at a moment.
-pub(super) const EPILOGUES: f64 = 0.2;
+pub(super) const FINAL_STRIKE_SHARE: f64 = 0.2;
 /// The longest wait for a moment after its cause. Most that take longer never come.
-const PATIENCE: Duration = Duration::from_millis(1500);
+const MOMENT_TIMEOUT: Duration = Duration::from_millis(1500);
 /// The time in which a server that was started goes through the moments of its start.
 const STARTING: Duration = Duration::from_millis(2500);
 /// The time in which a server may repeat a sync that has failed, and answer its client.
@@ -62,19 +62,19 @@ fn inject(fault: &FaultSpec) -> Step {
 
 impl EpisodeGenerator {
     pub(super) fn moment(&mut self, leader: &str) {
-        let Some(plot) = self.chooser.as_mut().map(|it| it.next()) else {
+        let Some(plan) = self.chooser.as_mut().map(|it| it.next()) else {
             return;
         };
         self.say("steady");
         self.maybe(0.25, "flood all");
         let mut restarts = false;
-        match &plot.opening {
-            Opening::Together(blows) if blows.is_empty() && plot.strikes.is_empty() => {
+        match &plan.opening {
+            Opening::Together(injections) if injections.is_empty() && plan.strikes.is_empty() => {
                 self.say("wait 700ms")
             }
-            Opening::Together(blows) => {
-                restarts = blows.iter().any(|it| it.fault.restarts());
-                blows.iter().for_each(|it| self.cause(it, None));
+            Opening::Together(injections) => {
+                restarts = injections.iter().any(|it| it.fault.restarts());
+                injections.iter().for_each(|it| self.cause(it, None));
             }
             Opening::Lag(cut, _, chores) => {
                 let follower = self.but(leader, 1);
@@ -93,52 +93,52 @@ impl EpisodeGenerator {
                 restarts = true;
             }
         }
-        let mut is_idle = plot.opening == Opening::Together(Vec::new());
-        for strike in &plot.strikes {
+        let mut is_idle = plan.opening == Opening::Together(Vec::new());
+        for strike in &plan.strikes {
             match &strike.then {
                 Some(crash) if is_idle && self.pick(&[true, true, false]) => {
                     self.last_write(strike, crash, leader)
                 }
                 _ => self.strike(strike, restarts),
             }
-            (restarts, is_idle) = (strike.blow.fault.restarts(), false);
+            (restarts, is_idle) = (strike.injection.fault.restarts(), false);
         }
-        self.plot = Some(plot);
+        self.plan = Some(plan);
     }
 
     /// Adds a fault that goes on beside the next steps, on this node or any. A repetition must find the same node.
-    fn cause(&mut self, blow: &Injection, node: Option<&str>) {
-        let mut step = inject(&blow.fault);
+    fn cause(&mut self, injection: &Injection, node: Option<&str>) {
+        let mut step = inject(&injection.fault);
         let node = match node {
             Some(node) => node.to_owned(),
             None if step.role == Some(Role::Leader) => self.names[0].clone(),
             None => self.any(),
         };
         let chore = self
-            .means
+            .available
             .chores
             .iter()
-            .find(|it| of_chore(&it.name) == blow.cause);
+            .find(|it| of_chore(&it.name) == injection.cause);
         if let Some(chore) = chore.cloned() {
             let node = self.place(&chore, &node).0;
             return self.say(&format!("chore {} {node}", chore.name));
         }
-        let kind = blow.fault.kind();
+        let kind = injection.fault.kind();
         if EPISODE_KINDS.contains(&kind) && kind != Kind::MoveLeader {
             (step.role, step.node) = (None, Some(node));
         }
-        step.lasting = Some(While::fixed(blow.lasting));
+        step.lasting = Some(While::fixed(injection.lasting));
         self.steps.extend(self.is_free(kind).then_some(step));
     }
 
     /// Adds the step of a strike, whose moment the step before it may cause. Returns the name of the node on which it comes.
     fn trap(&mut self, strike: &Strike, restarts: bool) -> String {
         let (mut step, mut cue, there) = (
-            inject(&strike.blow.fault),
+            inject(&strike.injection.fault),
             strike.cue.clone(),
             self.names[0].clone(),
         );
-        let within = (strike.patience.min(PATIENCE)).max(STARTING * u32::from(restarts));
+        let within = (strike.timeout.min(MOMENT_TIMEOUT)).max(STARTING * u32::from(restarts));
         cue.within = Some(Time(Duration::from_millis(within.as_millis() as u64)));
         step.node = step.node.or(Some(there.clone()));
         step.moment = Some(Box::new(cue));
@@ -161,14 +161,14 @@ impl EpisodeGenerator {
         let there = self.trap(strike, restarts);
         // A server that has passed over an error still answers from memory. Many more calls would make it write its state anew.
         let has_failed =
-            matches!(&strike.blow.fault, FaultSpec::Disk(it) if it.how == [Trouble::OneError]);
+            matches!(&strike.injection.fault, FaultSpec::Disk(it) if it.how == [Trouble::OneError]);
         let load = has_failed.then(|| self.pick(&["quiet", "quiet", "quiet", "steady"]));
         load.iter().for_each(|it| self.say(it));
         strike
             .meanwhile
             .iter()
             .for_each(|it| self.cause(it, Some(&there)));
-        self.say(&format!("wait {}; end", While::fixed(strike.blow.lasting)));
+        self.say(&format!("wait {}; end", While::fixed(strike.injection.lasting)));
         if let Some(load) = load {
             self.say(&format!("settle; {load}; calls 2 {there}; wait 150ms"));
             match &strike.then {
@@ -197,7 +197,7 @@ impl EpisodeGenerator {
             return;
         };
         let strike = cause.as_ref().and_then(|it| chooser.after(&it.0));
-        self.plot = Some(chooser.plot_of(&causes, strike.clone()));
+        self.plan = Some(chooser.plan_of(&causes, strike.clone()));
         let Some(((name, kind), strike)) = cause.zip(strike) else {
             return;
         };

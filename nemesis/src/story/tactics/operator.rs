@@ -34,7 +34,7 @@ impl Operation {
 impl EpisodeGenerator {
     /// Returns the operations that are possible in the present group.
     pub(super) fn operations(&self) -> Vec<Operation> {
-        let chores = self.means.chores.iter().cloned().map(Operation::Chore);
+        let chores = self.available.chores.iter().cloned().map(Operation::Chore);
         let others = [(Operation::Lead, 2), (Operation::Replace, 3)].into_iter();
         let others = others.filter(|it| self.names.len() >= it.1).map(|it| it.0);
         chores
@@ -84,7 +84,7 @@ impl EpisodeGenerator {
     }
 
     pub(super) fn chore(&mut self, chance: f64, node: &str) {
-        if let Some(chore) = self.pick_or_none(&self.means.chores.clone()) {
+        if let Some(chore) = self.pick_or_none(&self.available.chores.clone()) {
             let node = self.place(&chore, node).0;
             self.maybe(chance, &format!("chore {} {node}", chore.name));
         }

@@ -22,7 +22,7 @@ impl EpisodeGenerator {
             _ => None,
         };
         match links {
-            _ if !self.means.has_switch => self.say(&format!("inject partition {shape}")),
+            _ if !self.available.has_switch => self.say(&format!("inject partition {shape}")),
             None => self.say(&format!("cut {}", order[0])),
             Some(links) => {
                 for from in 0..size {
@@ -37,7 +37,7 @@ impl EpisodeGenerator {
     }
 
     pub(super) fn random(&mut self) {
-        let mut kinds = self.means.kinds.clone();
+        let mut kinds = self.available.kinds.clone();
         kinds.retain(|it| self.is_free(*it));
         let (mut drawn, shapes) = (Vec::new(), self.shapes());
         self.say("steady; wait 0.2T");
@@ -62,7 +62,7 @@ impl EpisodeGenerator {
 
     /// Returns the target for the leaders of all groups, or else this node.
     pub(super) fn leaders(&self, node: &str) -> String {
-        match self.means.groups.iter().any(|it| it.has_leader) {
+        match self.available.groups.iter().any(|it| it.has_leader) {
             true => "leaders".to_owned(),
             false => node.to_owned(),
         }
@@ -72,7 +72,7 @@ impl EpisodeGenerator {
     pub(super) fn commits(&mut self, leader: &str) {
         let mut aims = vec![self.leaders(leader)];
         for group in self
-            .means
+            .available
             .groups
             .iter()
             .filter(|it| it.has_leader && it.name != it.role)
@@ -100,7 +100,7 @@ impl EpisodeGenerator {
     }
 
     pub(super) fn blackout(&mut self, leader: &str) {
-        let crash = self.crash(&self.means.nodes.join("+"));
+        let crash = self.crash(&self.available.nodes.join("+"));
         let writes = self.pick(&[
             format!("quiet; calls 2 {leader}"),
             "steady; wait 0.3T".to_owned(),
@@ -111,7 +111,7 @@ impl EpisodeGenerator {
 
     /// After a crash of all nodes, lets the others go on without their leader, if they can.
     pub(super) fn start_without(&mut self, leader: &str) {
-        let mut rest = self.means.nodes.clone();
+        let mut rest = self.available.nodes.clone();
         rest.retain(|it| it != leader);
         if self.names.len() > 2 && !self.must_crash && !self.is_leaderless {
             let rest = rest.join("+");

@@ -74,8 +74,8 @@ fn episodes(mut episode_generator: EpisodeGenerator, seen: &[&str]) -> Vec<Vec<S
     each.take_while(|it| !it.is_empty()).collect()
 }
 
-fn steps(walk: &Walk, means: Available) -> Vec<Step> {
-    episodes(EpisodeGenerator::new(walk, means, None, 1).unwrap(), &[]).concat()
+fn steps(walk: &Walk, available: Available) -> Vec<Step> {
+    episodes(EpisodeGenerator::new(walk, available, None, 1).unwrap(), &[]).concat()
 }
 
 fn has(steps: &[Step], text: &str) -> bool {
@@ -84,14 +84,14 @@ fn has(steps: &[Step], text: &str) -> bool {
 
 #[test]
 fn nodes_without_nftables_get_no_retry() {
-    let means = |can_detain| Available {
+    let available = |can_detain| Available {
         can_detain,
         ..flat(3, Kind::ALL)
     };
-    assert!(has(&steps(&walk(Tactic::All), means(true)), "detain"));
-    assert!(!has(&steps(&walk(Tactic::All), means(false)), "detain"));
+    assert!(has(&steps(&walk(Tactic::All), available(true)), "detain"));
+    assert!(!has(&steps(&walk(Tactic::All), available(false)), "detain"));
     assert_eq!(
-        EpisodeGenerator::new(&walk(Tactic::Retry), means(false), None, 1).err(),
+        EpisodeGenerator::new(&walk(Tactic::Retry), available(false), None, 1).err(),
         Some("the tactic retry needs nftables on the nodes".into())
     );
 }
@@ -100,13 +100,13 @@ fn nodes_without_nftables_get_no_retry() {
 fn episodes_can_be_written_down_and_keep_to_the_faults_and_the_promises() {
     let all = walk(Tactic::All);
     let demands = |it: &Step| matches!(it.verb, Verb::Write | Verb::Agree);
-    for means in [1, 2, 3, 4, 7]
+    for available in [1, 2, 3, 4, 7]
         .into_iter()
         .map(|size| flat(size, Kind::ALL))
         .chain([sharded()])
     {
-        let nodes = means.nodes.clone();
-        for step in steps(&all, means) {
+        let nodes = available.nodes.clone();
+        for step in steps(&all, available) {
             assert!(
                 step.to_string().parse() == Ok(step.clone()) && !demands(&step),
                 "{step}"

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::{EpisodeGenerator, Want, operator::Operation};
+use super::{EpisodeGenerator, Requirement, operator::Operation};
 use crate::{
     Kind,
     scope::{ALL, LEADER},
@@ -46,7 +46,7 @@ impl EpisodeGenerator {
     pub(super) fn shapes(&self) -> Vec<&'static str> {
         let possible = SHAPES
             .iter()
-            .filter(|it| self.lacks(Want::Peers(it.1)).is_none());
+            .filter(|it| self.lacks(Requirement::Peers(it.1)).is_none());
         possible.map(|it| it.0).collect()
     }
 
@@ -54,10 +54,10 @@ impl EpisodeGenerator {
     fn whole_tour(&self) -> Vec<Stop> {
         let mut aims = Vec::new();
         for group in self
-            .means
+            .available
             .groups
             .iter()
-            .filter(|_| self.means.nodes.len() > 1)
+            .filter(|_| self.available.nodes.len() > 1)
         {
             let word = if group.has_leader { LEADER } else { "one" };
             let aim = format!("{}.{word}", group.role)
@@ -68,7 +68,7 @@ impl EpisodeGenerator {
         aims.push(ALL.to_owned());
         let at = |kind, aim: &str| Stop::Fault(kind, Some(aim.to_owned()));
         let mut all = Vec::from_iter(
-            self.lacks(Want::Peers(2))
+            self.lacks(Requirement::Peers(2))
                 .is_none()
                 .then_some(Stop::Leaders),
         );

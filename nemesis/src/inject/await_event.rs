@@ -15,28 +15,28 @@ use crate::{Awaited, NemesisResult};
 pub type CallsSoFar = Arc<dyn Fn() -> (u64, u64) + Send + Sync>;
 
 /// The duration of one watch. It limits how long a watch can delay the end of a run.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_DURATION: Duration = Duration::from_millis(500);
 /// The pause between two checks during a watch.
-const ROUND: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl Injector {
     /// Watches for the event. Returns what was seen, or `Fail` if the event has not happened yet.
     pub(super) fn watch(&self, fault: FaultId, event: &Awaited) -> Outcome<NemesisResult> {
-        let until = Instant::now() + LOOK;
+        let until = Instant::now() + POLL_DURATION;
         loop {
             if let Some(seen) = self.seen(fault, event) {
                 return Outcome::Ok(seen);
             }
-            if Instant::now() + ROUND >= until || self.registry.closed() {
+            if Instant::now() + POLL_INTERVAL >= until || self.registry.closed() {
                 return Outcome::Fail(Reason::new("not-yet"));
             }
-            std::thread::sleep(ROUND);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
     fn seen(&self, fault: FaultId, event: &Awaited) -> Option<NemesisResult> {
         match event {
-            Awaited::Moment(ambush) => self.await_moment(fault, ambush, LOOK),
+            Awaited::Moment(triggered) => self.await_moment(fault, triggered, POLL_DURATION),
             Awaited::Ops { at_least, ok } => {
                 let (any, succeeded) = (self.calls)();
                 let calls = if *ok { succeeded } else { any };
