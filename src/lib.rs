@@ -15,10 +15,10 @@ pub mod kit {
         AsClient, Attached, Attaching, Bank, Broadcast, CORRUPT_VALUE, Caveat, Certainty, Client,
         ClientCertificate, ConnectError, Consumer, Counter, Echo, Election, ErrorClass, Excuse,
         Excused, ExternalServers, FailurePolicy, Groups, Holding, ImageSettings, Job, JobState,
-        Key, Lacks, Lock, Log, Login, Node, Product, Queue, Registers, Release,
-        Revised, Rows, Seen, Server, Servers, Service, Session, Set, Snapshot, Software, Source,
-        Stated, Timers, TimestampedRows, Tiny, Tls, Transactions, TxnCall, TxnOp, TxnReturn,
-        TxnStep, UniqueIds, Version, Way, WorkloadClient,
+        Key, Lacks, Lock, Log, Login, Node, Product, Queue, Registers, Release, Revised, Rows,
+        Seen, Server, Servers, Service, Session, Set, Snapshot, Software, Source, Stated, Timers,
+        TimestampedRows, Tiny, Tls, Transactions, TxnCall, TxnOp, TxnReturn, TxnStep, UniqueIds,
+        Version, Way, WorkloadClient,
     };
 
     pub use crate::checkers::caveat;

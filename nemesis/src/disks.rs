@@ -11,7 +11,7 @@ use control::{Cluster, Command, DataFiles, Node, Processes, RemoteExt, System};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Capabilities, DeadMan, Faults, Kind, UndoLog, WatchedMoments,
+    Capabilities, Faults, Kind, RunUndo, WatchedMoments,
     faults::on_node::{chain, line, same_login},
     inject::at_once,
 };
@@ -101,14 +101,19 @@ pub struct Disks {
 
 impl Disks {
     /// Mounts the filesystems on every node if a fault of this run needs them, or if the run watches file operations. Call this
-    /// before the system starts. The name `run` distinguishes this run's mounts from those of other runs.
+    /// before the system starts.
     pub fn mount_on(
-        (medium, watched): (&MountOptions, &WatchedMoments),
+        medium: &MountOptions,
+        watched: &WatchedMoments,
         faults: &Faults,
         cluster: &Cluster,
         system: &dyn System,
         capabilities: &Capabilities,
-        (run, undo_log, deadman): (&str, &UndoLog, &DeadMan),
+        RunUndo {
+            run,
+            undo_log,
+            deadman,
+        }: RunUndo<'_>,
     ) -> Result<Self, String> {
         let mut disks = Self {
             cluster: cluster.clone(),

@@ -9,7 +9,7 @@
 use control::{Cluster, Command, Node, Processes, RemoteExt, System};
 
 use crate::{
-    Capabilities, DeadMan, Faults, Kind, TrackSpec, UndoLog,
+    Capabilities, Faults, Kind, RunUndo, TrackSpec,
     faults::on_node::{chain, line, same_login},
 };
 
@@ -37,13 +37,17 @@ struct NodeEnvironment {
 
 impl Environments {
     /// Creates an environment on each node for which the preflight checks chose libfaketime. The system must not be
-    /// running yet. The name `run` distinguishes the environments of this run from those of other runs.
+    /// running yet.
     pub fn lay(
         faults: &Faults,
         cluster: &Cluster,
         system: &dyn System,
         capabilities: &Capabilities,
-        (run, undo_log, deadman): (&str, &UndoLog, &DeadMan),
+        RunUndo {
+            run,
+            undo_log,
+            deadman,
+        }: RunUndo<'_>,
     ) -> Result<Self, String> {
         let mut environments = Self {
             cluster: cluster.clone(),

@@ -43,7 +43,7 @@ mod upload;
 mod watched_moments;
 
 pub use at::{Aim, Place, Shape};
-pub use deadman::{DeadMan, UnusedTimers, timer_name};
+pub use deadman::{DeadMan, RunUndo, UnusedTimers, timer_name};
 pub use disks::{Disks, Filesystem, MountOptions};
 pub use environments::Environments;
 pub use excuses::{Allowance, Lasts};

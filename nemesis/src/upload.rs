@@ -95,7 +95,10 @@ impl<'a> Program<'a> {
             .as_ref()
             .map_err(String::clone)?;
         let said = |error: control::Error| error.to_string();
-        let room = Command::script(CHECK_SPACE_SCRIPT, [cached.clone(), parcel.contents().len().to_string()]);
+        let room = Command::script(
+            CHECK_SPACE_SCRIPT,
+            [cached.clone(), parcel.contents().len().to_string()],
+        );
         match remote.exec(&room.root().idempotent()).map_err(said)?.status {
             0 => {}
             1 => remote.deliver(parcel, cached, 0o755).map_err(said)?,

@@ -26,7 +26,8 @@ impl WatchedMoments {
     /// Prepares the nodes for the moments that the schedule and the story need. `exe` is the path of the schism executable. Fails with a
     /// message for the user if a script cannot work here.
     pub fn find(
-        (schedule, faults): (&ScheduleSpec, &Faults),
+        schedule: &ScheduleSpec,
+        faults: &Faults,
         story: Option<&Story>,
         cluster: &Cluster,
         system: &dyn System,

@@ -473,7 +473,11 @@ fn libfaketime_setup_records_its_cleanup_first_and_is_refused_with_power_faults(
     let undo_log = UndoLog::open(&dir.path().join("ledger.jsonl")).unwrap();
     let lay = |faults: &str| {
         let faults: Faults = serde_yaml::from_str(faults).unwrap();
-        let to = ("run-7", &undo_log, &DeadMan::none());
+        let to = nemesis::RunUndo {
+            run: "run-7",
+            undo_log: &undo_log,
+            deadman: &DeadMan::none(),
+        };
         Environments::lay(&faults, &cluster, &STRUCK, &capabilities, to)
     };
     let refused = lay("[clock, power]").err().unwrap();

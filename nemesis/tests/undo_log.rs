@@ -63,7 +63,10 @@ fn outstanding_undos_survive_a_restart_newest_first() {
     undo_log.undone(FaultId(0), "n1").unwrap();
     drop(undo_log);
     let undo_log = UndoLog::open(&path).unwrap();
-    assert_eq!(owed(&undo_log), [(1, "n3".to_owned()), (0, "n2".to_owned())]);
+    assert_eq!(
+        owed(&undo_log),
+        [(1, "n3".to_owned()), (0, "n2".to_owned())]
+    );
     let first = &undo_log.outstanding()[0];
     assert_eq!(first.what, "kill -9 n3");
     assert_eq!(first.action.undo, Command::new(["mend", "n3"]).root());
@@ -88,7 +91,11 @@ fn a_torn_end_is_tolerated_and_written_over() {
     for cut in (whole.len()..both.len()).step_by(37) {
         fs::write(&path, &both[..cut]).unwrap();
         let undo_log = UndoLog::open(&path).unwrap();
-        assert_eq!(owed(&undo_log), [(0, "n1".to_owned())], "torn at byte {cut}");
+        assert_eq!(
+            owed(&undo_log),
+            [(0, "n1".to_owned())],
+            "torn at byte {cut}"
+        );
         undo_log
             .planned(FaultId(2), &order(2), &plan(&["n3"]))
             .unwrap();

@@ -118,7 +118,11 @@ impl<S: System + Processes + 'static> World<S> {
         let ledger = UndoLog::open(&dir.path().join("ledger.jsonl")).expect("a ledger");
         let deadman = DeadMan::new(cluster.clone(), "nodes", Duration::from_secs(15));
         if !fill {
-            let to = ("nodes", &ledger, &deadman);
+            let to = nemesis::RunUndo {
+                run: "nodes",
+                undo_log: &ledger,
+                deadman: &deadman,
+            };
             let environments = Environments::lay(&faults, &cluster, &*system, &capabilities, to);
             let environments = environments.expect("the environment files are created");
             serve();

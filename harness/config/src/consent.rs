@@ -13,7 +13,10 @@ impl Config {
             supervised.and_then(|it| it.allow_faults),
             self.cluster.allow_faults,
         ];
-        let applies = matches!(NodeSource::of(self), NodeSource::Containers | NodeSource::Supervised);
+        let applies = matches!(
+            NodeSource::of(self),
+            NodeSource::Containers | NodeSource::Supervised
+        );
         said.into_iter().flatten().min().filter(|_| applies)
     }
 

@@ -46,7 +46,10 @@ impl NodeSource {
             is_lab: cluster.lab.is_some() && cluster.supervised.is_none(),
             own_lab: match cluster.lab {
                 Some(LabChoice::Nodes(count))
-                    if cluster.supervised.is_none() && cluster.nodes.is_empty() => Some(count),
+                    if cluster.supervised.is_none() && cluster.nodes.is_empty() =>
+                {
+                    Some(count)
+                }
                 _ => None,
             },
             hosts: cluster.nodes.len(),

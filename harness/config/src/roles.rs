@@ -15,7 +15,8 @@ pub type Place = Vec<String>;
 pub fn wanted(config: &Config) -> Layout {
     let options = &config.target.options;
     // A built-in client also takes whichever containers serve it.
-    let is_placed = NodeSource::of(config) == NodeSource::Machines || !config.cluster.roles.is_empty();
+    let is_placed =
+        NodeSource::of(config) == NodeSource::Machines || !config.cluster.roles.is_empty();
     let of = |entry: &RegisteredTarget| match entry.adapter_file(options) {
         Some(file) => Some(file.ok()?.layout()),
         None if is_placed => Some(entry.service(options, Vec::new())?.ok()?.system().layout()),

@@ -270,10 +270,15 @@ impl Hunter<'_> {
             return Ok(None);
         }
         let State {
-            tally, room, evidence_clusters, ..
+            tally,
+            room,
+            evidence_clusters,
+            ..
         } = &mut *state;
         let (elapsed, budget) = (self.began.elapsed(), self.terms.budget);
-        let is_urgent = tally.lacks_required_faults() && elapsed >= budget / 4 && *evidence_clusters < MOST_EVIDENCE_CLUSTERS;
+        let is_urgent = tally.lacks_required_faults()
+            && elapsed >= budget / 4
+            && *evidence_clusters < MOST_EVIDENCE_CLUSTERS;
         *evidence_clusters += u32::from(is_urgent);
         let strikes_several = is_urgent || self.terms.args.replication;
         let for_states = match self.swarm.only_crashes() {

@@ -75,7 +75,8 @@ impl Tally {
         record: Record,
         seed: generator::Seed,
         earlier: &[Record],
-        (baseline, today): (baseline::Known, NaiveDate),
+        baseline: baseline::Known,
+        today: NaiveDate,
     ) -> Self {
         let mut sum = record.clone();
         earlier.iter().for_each(|other| sum.add(other));

@@ -60,7 +60,10 @@ mod tests {
     #[test]
     fn the_page_of_each_target_has_the_makers_value_of_each_timer_that_pace_divides() {
         for entry in registry::all() {
-            let Some(kit::Timers { makers: settings, .. }) = entry.makers_timers() else {
+            let Some(kit::Timers {
+                makers: settings, ..
+            }) = entry.makers_timers()
+            else {
                 continue;
             };
             let target = entry.name;

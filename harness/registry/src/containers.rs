@@ -29,6 +29,16 @@ macro_rules! files {
 
 /// The facts of all systems.
 pub static CONTAINERS: LazyLock<Vec<ContainerFacts>> = LazyLock::new(|| {
-    let files = files!["cassandra", "etcd", "mariadb", "mongodb", "nats", "postgres", "rabbitmq", "redis", "zookeeper"];
+    let files = files![
+        "cassandra",
+        "etcd",
+        "mariadb",
+        "mongodb",
+        "nats",
+        "postgres",
+        "rabbitmq",
+        "redis",
+        "zookeeper"
+    ];
     Vec::from(files.map(|it| serde_yaml::from_str(it).expect("the file is valid")))
 });

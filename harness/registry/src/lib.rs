@@ -16,7 +16,10 @@ use kit::{
 use serde::de::DeserializeOwned;
 use serde_yaml::{Mapping, Value};
 
-pub use self::{adapters::is_declared, containers::{CONTAINERS, ContainerFacts}};
+pub use self::{
+    adapters::is_declared,
+    containers::{CONTAINERS, ContainerFacts},
+};
 
 /// Returns nodes on which a target can describe itself. Their addresses are numbers, because a target may look up a name at once.
 pub fn placeholders(count: usize) -> Vec<Node> {
@@ -315,8 +318,10 @@ impl RegisteredTarget {
 
     /// Returns the timers of the server, if the target has the option `pace`.
     pub fn timers(&self) -> Option<Timers> {
-        self.file
-            .map_or_else(|| self.product.as_ref()?.timers.filter(Timers::have_pace), AdapterFile::timers)
+        self.file.map_or_else(
+            || self.product.as_ref()?.timers.filter(Timers::have_pace),
+            AdapterFile::timers,
+        )
     }
 
     /// Returns the timers of a built-in target, if it shortens any even at normal pace.

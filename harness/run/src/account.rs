@@ -72,7 +72,8 @@ pub(super) fn enter_checks(
     let (run, is_live) = (&config.run, config.schedule.crashes().is_none());
     let has_digests = nodes > 1 && service.system().replicas().is_some();
     // A built-in target's digests need rights and tools that a user's servers may not give.
-    let own_digests = registry::is_adapter(&config.target.adapter) && !config.nodes.takes_only_calls;
+    let own_digests =
+        registry::is_adapter(&config.target.adapter) && !config.nodes.takes_only_calls;
     for (name, is_asked, required) in [
         (HISTORY, true, true),
         (DURABILITY, is_live, true),
@@ -236,7 +237,10 @@ impl NemesisRecord<'_> {
             .filter(|it| taken.faults.contains(&it.id));
         let (hit, ineffective): (Vec<_>, Vec<_>) = own.partition(|it| it.took_effect());
         let ineffective = ineffective.first().filter(|_| hit.is_empty() || !repeats);
-        match (taken.missed.or(ineffective.map(|it| why_no_effect(it))), taken.spared) {
+        match (
+            taken.missed.or(ineffective.map(|it| why_no_effect(it))),
+            taken.spared,
+        ) {
             (Some(why), _) => (State::Missed, why),
             (None, Some(why)) => (State::Untried, why),
             _ if taken.faults.is_empty() => (State::Done, "taken".to_owned()),
@@ -284,7 +288,10 @@ impl NemesisRecord<'_> {
         // The links of an episode are no faults of the injector, and are hardly ever whole.
         let is_alone = |it: &&&FaultSpan| !self.attempt(it).was_crowded && !schedule.has_episodes();
         match (
-            ineffective.iter().find(is_alone).or(ineffective.get(CROWDED_ATTEMPTS - 1)),
+            ineffective
+                .iter()
+                .find(is_alone)
+                .or(ineffective.get(CROWDED_ATTEMPTS - 1)),
             ineffective.first(),
         ) {
             (Some(it), _) => (State::Missed, why_no_effect(it)),

@@ -86,7 +86,8 @@ pub(super) async fn audit(
 /// The run's injector takes no more faults, so `by` gets another, which the caller must heal in its turn.
 pub(super) async fn last(
     context: &RunContext,
-    (by, recovered): (&mut Recovering, &mut Recovered),
+    by: &mut Recovering,
+    recovered: &mut Recovered,
     clients: &mut dyn ClientPool,
     hindrance: Option<&str>,
 ) -> Result<(), Failure> {
@@ -291,9 +292,9 @@ impl<'a> Auditor<'a> {
         ];
         let carry_out = move |by: &Recovering| orders.map(|it| by.injector.carry_out(&it));
         match self.by.aside(carry_out).await {
-            [_, Outcome::Fail(why) | Outcome::Info(why)] => {
-                Err(EarlyEnd::because(format!("its fault was not undone: {why}")))
-            }
+            [_, Outcome::Fail(why) | Outcome::Info(why)] => Err(EarlyEnd::because(format!(
+                "its fault was not undone: {why}"
+            ))),
             [Outcome::Fail(why) | Outcome::Info(why), _] => Ok(Err(why.to_string())),
             [
                 Outcome::Ok(NemesisResult::Injected { verified: true, .. }),
@@ -349,14 +350,16 @@ impl<'a> Auditor<'a> {
         let is_first = !self.audit.restarted;
         let data = move |by: &Recovering| match is_first {
             true => by.watch.digests(by.settle, true, &by.stop),
-            false => by.watch.digests(CONVERGENCE_TIMEOUT.min(by.settle), false, &by.stop),
+            false => by
+                .watch
+                .digests(CONVERGENCE_TIMEOUT.min(by.settle), false, &by.stop),
         };
         let data = self.by.aside(data).await;
         let nodes = self.agreeing("data", data)?;
         self.audit.data.extend(nodes);
         let lists = |by: &Recovering| {
             by.watch
-                .catalogues((CONVERGENCE_TIMEOUT.min(by.settle), by.settle), &by.stop)
+                .catalogues(CONVERGENCE_TIMEOUT.min(by.settle), by.settle, &by.stop)
         };
         let lists = self.by.aside(lists).await;
         let nodes = self.agreeing("catalogues", lists)?;

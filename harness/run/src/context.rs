@@ -1,7 +1,10 @@
 //! What all schedules with a live cluster share: its clients, the injector of faults, the monitor of its nodes, and the reasons to end early.
 
 use std::{
-    sync::{Arc, OnceLock, atomic::{AtomicBool, Ordering}},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -128,7 +131,7 @@ impl RunContext {
         {
             it.make_impatient(impatient);
         }
-        let watch = watch(&config, &service, (&ready.dir, &ready.cluster, clock), ui);
+        let watch = watch(&config, &service, &ready.dir, &ready.cluster, clock, ui);
         let first_fault = FirstFault::default();
         let sides = Sides {
             cut_off: Vec::from_iter(further.iter().chain([&clients]).map(|it| it.cut_off())),
@@ -328,7 +331,9 @@ pub(super) fn limits(config: &Config, service: &Service) -> Limits {
 pub(super) fn watch(
     config: &Config,
     service: &Service,
-    (dir, cluster, clock): (&RunDir, &Cluster, RunClock),
+    dir: &RunDir,
+    cluster: &Cluster,
+    clock: RunClock,
     ui: &Arc<Ui>,
 ) -> NodeMonitor {
     let failings = service.failings();

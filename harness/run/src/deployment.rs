@@ -218,10 +218,11 @@ impl Deployment {
         keep(&dir, adapter_copy::Size::Small);
         // The nodes of a run's own lab end with the run, and their faults with them.
         let is_disposable = config.nodes.has_own_lab();
-        let deadman = match !config.nodes.takes_only_calls && entry.needs_cluster() && !is_disposable {
-            true => DeadMan::new(cluster.clone(), &dir.id(), config.cluster.lease.0),
-            false => DeadMan::none(),
-        };
+        let deadman =
+            match !config.nodes.takes_only_calls && entry.needs_cluster() && !is_disposable {
+                true => DeadMan::new(cluster.clone(), &dir.id(), config.cluster.lease.0),
+                false => DeadMan::none(),
+            };
         let settings = config.workloads.of(config.workload);
         let ready = PreparedRun {
             settings: settings.expect("every workload that the target supports has settings"),

@@ -23,7 +23,12 @@ use nemesis::{
     story::{StepRecord, Story, StoryInterpreter, Verb},
 };
 
-use super::{context::RunContext, heal::seen, overload::Waits, story::{Clients, StepCalls}};
+use super::{
+    context::RunContext,
+    heal::seen,
+    overload::Waits,
+    story::{Clients, StepCalls},
+};
 
 /// How long the nodes are waited for while others are absent, if the system makes no promise for that case.
 const DEGRADED_WAIT: Duration = Duration::from_secs(2);
@@ -156,7 +161,8 @@ impl<'a> StepCalls<'a> for StoryRun<'a> {
                 }
             }
             Verb::Write if is_quiet => {
-                let goes_on = self.demand(step_record.at, &self.interpreter.connected(nodes), false);
+                let goes_on =
+                    self.demand(step_record.at, &self.interpreter.connected(nodes), false);
                 step_record.calls.extend(self.heard.take().writes.pop());
                 return goes_on;
             }
@@ -242,16 +248,26 @@ impl<'a> StoryRun<'a> {
 
     /// Times the failover to these nodes.
     fn measure(&mut self, nodes: &[usize]) {
-        let (began, failover_timeout) = (Instant::now(), self.interpreter.failover_timeout(self.context.settle));
+        let (began, failover_timeout) = (
+            Instant::now(),
+            self.interpreter.failover_timeout(self.context.settle),
+        );
         // A router may take many times as long to find a new leader as its group to elect one.
         let is_routed = self.callable(nodes).iter().all(|at| !nodes.contains(at));
         let elected = (self
             .last_cut
             .filter(|_| is_routed && self.interpreter.links().is_some()))
-        .filter(|_| self.interpreter.time_of_failover(nodes, began, failover_timeout) >= AT_ONCE)
+        .filter(|_| {
+            self.interpreter
+                .time_of_failover(nodes, began, failover_timeout)
+                >= AT_ONCE
+        })
         .map(|cut| cut.elapsed());
         let taken = self.fails_over(nodes).then(|| {
-            elected.unwrap_or_else(|| self.interpreter.time_of_failover(nodes, began, failover_timeout))
+            elected.unwrap_or_else(|| {
+                self.interpreter
+                    .time_of_failover(nodes, began, failover_timeout)
+            })
         });
         if taken.is_none() {
             self.interpreter.progress().miss("no write succeeded");
@@ -481,11 +497,19 @@ impl<'a> StoryRun<'a> {
         if !self.interpreter.is_quiet() {
             others.for_each(|node| self.client_control().send(node, CallRequest::Reads));
         }
-        self.writes(nodes, self.interpreter.failover_timeout(self.context.settle))
+        self.writes(
+            nodes,
+            self.interpreter.failover_timeout(self.context.settle),
+        )
     }
 
     /// Repeats `ask`, ever more rarely, until `is_done`. Returns false if that takes longer than `within`.
-    fn retry_until(&self, within: Duration, mut ask: impl FnMut(), is_done: impl Fn() -> bool) -> bool {
+    fn retry_until(
+        &self,
+        within: Duration,
+        mut ask: impl FnMut(),
+        is_done: impl Fn() -> bool,
+    ) -> bool {
         let (began, mut next) = (Instant::now(), Duration::ZERO);
         while began.elapsed() < within && !self.context.enough.is_stopped() {
             if began.elapsed() >= next {
@@ -571,7 +595,8 @@ impl<'a> StoryRun<'a> {
         {
             return Some(Obstacle::Health);
         }
-        self.context.at_rest(|| self.lack_of_data(nodes, began, within))
+        self.context
+            .at_rest(|| self.lack_of_data(nodes, began, within))
     }
 
     /// Waits for the digests of these nodes, until `within` after the time at which the wait for the cluster `began`.

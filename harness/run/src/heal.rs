@@ -22,7 +22,7 @@ use runner::{RunError, StopToken, blocking};
 use super::{
     monitor::NodeMonitor,
     overload::Waits,
-    recovery_wait::{RETRY_PAUSE, Answer, RecoveryWait, Step},
+    recovery_wait::{Answer, RETRY_PAUSE, RecoveryWait, Step},
     start::while_patient,
 };
 
@@ -126,7 +126,7 @@ impl Recovering {
             tallies = clients
                 .write(&self.stop, (since, true), self.settle)
                 .await?;
-            self.record(clients, (from, since), tallies.clone(), None)
+            self.record(clients, from, since, tallies.clone(), None)
                 .await;
             recovered.lost = watch.so_far(|excuses| excuses.is_lost()) == Some(true);
         }
@@ -140,7 +140,7 @@ impl Recovering {
                 return Ok(());
             }
             if rounds >= if is_whole { watch.recovery_factor } else { 1 } {
-                self.record(clients, (from, since), tallies, waits).await;
+                self.record(clients, from, since, tallies, waits).await;
                 return Ok(());
             }
             if rounds == 1 {
@@ -160,7 +160,7 @@ impl Recovering {
             }
         }
         if survey && !recovered.lost {
-            self.record(clients, (from, since), tallies, None).await;
+            self.record(clients, from, since, tallies, None).await;
         }
         Ok(())
     }
@@ -212,7 +212,8 @@ impl Recovering {
     async fn record(
         &self,
         clients: &mut dyn ClientPool,
-        (from, since): (Nanos, Nanos),
+        from: Nanos,
+        since: Nanos,
         tallies: Vec<Tally>,
         waits: Option<Waits>,
     ) {

@@ -54,7 +54,9 @@ impl IdleMonitor {
         let watch = context::watch(
             config,
             service,
-            (&dir, cluster, RunClock::start()),
+            &dir,
+            cluster,
+            RunClock::start(),
             &Arc::new(ui.muted()),
         );
         Ok(Self {

@@ -18,7 +18,7 @@ use store::recorded::logs;
 
 use super::{
     log_reader::{Lines, LogReader, Position},
-    monitor::{POLL_INTERVALS, NodeMonitor},
+    monitor::{NodeMonitor, POLL_INTERVALS},
     provision,
     start::COMPLAINTS,
 };

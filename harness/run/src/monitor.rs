@@ -28,7 +28,8 @@ use store::recorded::logs;
 use super::{deaths::Deaths, log_marks::Marks, overload::Waits, recovery_wait::RECOVERY_FACTOR};
 
 /// The shortest and the longest time between two looks at a process.
-pub(super) const POLL_INTERVALS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(5));
+pub(super) const POLL_INTERVALS: (Duration, Duration) =
+    (Duration::from_secs(1), Duration::from_secs(5));
 /// The number of bytes to fetch from the end of a log for its last words. Go prints the stacks of all goroutines after them.
 const LAST_BYTES: u64 = 1 << 20;
 /// The time between two requests for digests.
@@ -160,8 +161,11 @@ impl NodeMonitor {
             .system
             .processes()
             .filter(|it| it.as_daemon(remote.node()).is_some());
-        let state =
-            daemons.and_then(|it| remote.run(&it.state(remote.node()).deadline(POLL_INTERVALS.1)).ok());
+        let state = daemons.and_then(|it| {
+            remote
+                .run(&it.state(remote.node()).deadline(POLL_INTERVALS.1))
+                .ok()
+        });
         state.is_some_and(|it| it.text().trim() != "gone")
     }
 
@@ -317,7 +321,8 @@ impl NodeMonitor {
     /// not have changed for the recovery time `settle`.
     pub(super) fn catalogues(
         &self,
-        (within, settle): (Duration, Duration),
+        within: Duration,
+        settle: Duration,
         stop: &StopToken,
     ) -> Option<Digests> {
         let ask = || {
@@ -423,7 +428,13 @@ impl NodeMonitor {
             if waits.is_none() && !lagging.is_empty() && began.elapsed() >= within {
                 waits = Some(Waits::begin(self));
             }
-            let until = began + within * if lagging.is_empty() { 1 } else { self.recovery_factor };
+            let until = began
+                + within
+                    * if lagging.is_empty() {
+                        1
+                    } else {
+                        self.recovery_factor
+                    };
             // After the time limit, a difference still gets its rounds, so that one glimpse is never a finding.
             let late = Instant::now() >= until;
             if rounds >= ROUNDS || differing.is_empty() && (late || settled && whole) {

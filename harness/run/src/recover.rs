@@ -91,7 +91,8 @@ pub(super) async fn recover(
         };
         let audited = audit::last(
             context,
-            (&mut recovering, &mut recovered),
+            &mut recovering,
+            &mut recovered,
             &mut *clients,
             hindrance,
         );
@@ -111,7 +112,7 @@ pub(super) async fn recover(
     failure = failure.or(recovered.failure);
     if !stop.is_stopped() && !played.is_silent && !recovered.lost && failure.is_none() {
         let injector = Arc::clone(&recovering.injector);
-        let reading = read(context, (recovering, seems_well), &mut *clients);
+        let reading = read(context, recovering, seems_well, &mut *clients);
         match watch.during(&injector, reading).await {
             Ok(read) => phases.final_reads = Some(read),
             Err(e) => failure = Some(e),
@@ -152,7 +153,8 @@ pub(super) async fn recover(
 /// Makes the final reads, and compares the digests of the nodes.
 async fn read(
     context: &RunContext,
-    (by, seems_well): (Recovering, bool),
+    by: Recovering,
+    seems_well: bool,
     clients: &mut dyn ClientPool,
 ) -> Result<Window, Failure> {
     context.watch.ui.phase("final reads", Duration::ZERO);

@@ -19,7 +19,9 @@ pub(super) const RETRY_PAUSE: Duration = Duration::from_millis(200);
 /// Returns how many times its recovery time `settle` a system gets.
 pub(super) fn times(settle: Duration, is_assumed: bool) -> u32 {
     match is_assumed {
-        true => RECOVERY_FACTOR.max(UNSTATED.as_millis().div_ceil(settle.as_millis().max(1)) as u32),
+        true => {
+            RECOVERY_FACTOR.max(UNSTATED.as_millis().div_ceil(settle.as_millis().max(1)) as u32)
+        }
         false => RECOVERY_FACTOR,
     }
 }
@@ -108,7 +110,10 @@ impl RecoveryWait {
             Some(_) if waited >= most => Step::Over,
             // A health check may wait a long time for a process that has ended. So first see whether the started processes stay.
             _ if self.started.is_some() && waited < STAYS => Step::Watch,
-            _ => Step::Check(self.settle.min(most.saturating_sub(waited).max(RETRY_PAUSE))),
+            _ => Step::Check(
+                self.settle
+                    .min(most.saturating_sub(waited).max(RETRY_PAUSE)),
+            ),
         }
     }
 

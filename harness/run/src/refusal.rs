@@ -25,7 +25,9 @@ pub(super) async fn await_reads(by: &Recovering, clients: &mut dyn ClientPool, f
         };
         let Some(refusal) = refusal else { return };
         tries += 1;
-        if tries >= TRIES && by.watch.clock.now().since(from) >= by.settle * by.watch.recovery_factor {
+        if tries >= TRIES
+            && by.watch.clock.now().since(from) >= by.settle * by.watch.recovery_factor
+        {
             break refusal;
         }
         if waits.is_none() {

@@ -25,7 +25,11 @@ fn settle(cluster: &Cluster, config: &Config) -> Result<Cluster, Failure> {
         config.schedule.has_episodes(),
     );
     let each = cluster.on_each(cluster.nodes(), |node, _| {
-        match agent::Resident::start(Arc::clone(cluster.remote(&node.name)), home, skips_start_wait) {
+        match agent::Resident::start(
+            Arc::clone(cluster.remote(&node.name)),
+            home,
+            skips_start_wait,
+        ) {
             Ok(resident) => Ok(Arc::new(resident) as Arc<dyn control::Remote>),
             Err(e) => Err(control::Error::Io {
                 node: node.name.clone(),

@@ -8,7 +8,8 @@ use args::Loudness;
 use control::{Cluster, Command, RemoteExt as _, System};
 use exit::{Exit, Failure};
 use nemesis::{
-    DeadMan, Disks, Environments, Fence, Kind, MountOptions, UndoLog, WatchedMoments, heal_ledger,
+    DeadMan, Disks, Environments, Fence, Kind, MountOptions, RunUndo, UndoLog, WatchedMoments,
+    heal_ledger,
 };
 use nodes::cluster::{deployed::Deployed, namespaces, ownership, supervisors};
 use output::{complaints::Complaints, ui::Ui};
@@ -47,9 +48,9 @@ pub(super) fn with_system(
     }
     let data = system.data_files().filter(|_| ready.config.nodes.is_lab);
     let spec = ready.config.schedule.live().cloned().unwrap_or_default();
-    let asked = (&spec, &ready.config.faults);
     let watched = WatchedMoments::find(
-        asked,
+        &spec,
+        &ready.config.faults,
         ready.config.schedule.story(),
         &cluster,
         &*system,
@@ -71,7 +72,8 @@ pub(super) fn with_system(
     let mut deployed = None;
     let (name, lease) = (format!("{}-fence", dir.id()), ready.config.cluster.lease.0);
     let deadman = DeadMan::new(cluster.clone(), &name, lease);
-    let fence = Fence::around(&cluster, &*system, deadman).filter(|_| !ready.config.nodes.has_own_lab());
+    let fence =
+        Fence::around(&cluster, &*system, deadman).filter(|_| !ready.config.nodes.has_own_lab());
     let concluded = bug_report::caught(|| {
         if let Some(fence) = &fence {
             let opened = UndoLog::open(&undo_log).map_err(|e| e.to_string());
@@ -158,14 +160,18 @@ fn lay(ready: &PreparedRun, watched: &WatchedMoments) -> Result<(Disks, Environm
     let run = ready.dir.id();
     let uploads = &ready.capabilities.uploads;
     uploads.guard(&ready.deadman).map_err(broken)?;
-    let timers = (run.as_str(), &undo_log, &ready.deadman);
-    supervisors::guard(&ready.cluster, &**ready.service.system(), timers).map_err(broken)?;
+    let undo = RunUndo {
+        run: &run,
+        undo_log: &undo_log,
+        deadman: &ready.deadman,
+    };
+    supervisors::guard(&ready.cluster, &**ready.service.system(), undo).map_err(broken)?;
     let environments = Environments::lay(
         &ready.config.faults,
         &ready.cluster,
         &**ready.service.system(),
         &ready.capabilities,
-        (&run, &undo_log, &ready.deadman),
+        undo,
     )
     .map_err(|e| {
         Failure::infrastructure(format!("cannot prepare libfaketime for the processes: {e}"))
@@ -176,12 +182,13 @@ fn lay(ready: &PreparedRun, watched: &WatchedMoments) -> Result<(Disks, Environm
         keeps: remains::kept_each_time(&ready.config),
     };
     let disks = Disks::mount_on(
-        (&medium, watched),
+        &medium,
+        watched,
         &ready.config.faults,
         &ready.cluster,
         &**ready.service.system(),
         &ready.capabilities,
-        (&run, &undo_log, &ready.deadman),
+        undo,
     );
     match disks {
         Ok(disks) => Ok((disks, environments)),
@@ -241,7 +248,7 @@ fn start(
         Err(failure) if IdleMonitor::new(&ready.config, &ready.service, cluster, ui)?.look()? => {
             return test(Started {
                 ready,
-                watched,
+                sight: watched,
                 unprepared: Some(failure),
             });
         }
@@ -260,8 +267,7 @@ fn start(
     if ready.config.run.synced_start {
         disks.write_back().map_err(Failure::infrastructure)?;
     }
-    if ready.config.nodes.hosts > 0 && ready.config.faults.kinds().contains(&Kind::Power)
-    {
+    if ready.config.nodes.hosts > 0 && ready.config.faults.kinds().contains(&Kind::Power) {
         // A host must not lose the files that schism has written for the server, such as its configuration.
         let sync = Command::new(["sync"]).root().idempotent().deadline(HEALTHY);
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&sync))?;
@@ -273,7 +279,7 @@ fn start(
     ready.dir.write_json(META, &ready.meta)?;
     test(Started {
         ready,
-        watched,
+        sight: watched,
         unprepared: None,
     })
 }

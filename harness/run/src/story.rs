@@ -79,7 +79,8 @@ fn tell(
         is_over: &is_over,
         written: &|| clients.client_control().written(),
     };
-    let interpreter = StoryInterpreter::new(&context.injector, switch, setup).map_err(Failure::usage)?;
+    let interpreter =
+        StoryInterpreter::new(&context.injector, switch, setup).map_err(Failure::usage)?;
     let mut story_run = StoryRun::new(context, story, clients, interpreter);
     let (mut tally, mut steps) = (Tally::default(), 0);
     let mut record = |step_record: &StepRecord| {

@@ -89,21 +89,28 @@ pub(super) fn open<'a>(
     {
         let (first, counted) = (first(), Counters::new());
         let expect = config.level(name, first.service.promise(name));
-        clients.push(driven(name)?.open(Setup {
-            settings,
-            lacks: lacks.clone(),
-            seed: first.seed.derive(name),
-            expect,
-            clients: match config.schedule.has_episodes() {
-                true => first.clients.div_ceil(FIRST_WORKLOAD_FACTOR * first.nodes.len()) * first.nodes.len(),
-                false => first.clients,
-            },
-            time: time(config),
-            dir: &first.dir.folder(&recorded.folder)?,
-            counters: &counted,
-            sifted: Default::default(),
-            ..first
-        })?);
+        clients.push(
+            driven(name)?.open(Setup {
+                settings,
+                lacks: lacks.clone(),
+                seed: first.seed.derive(name),
+                expect,
+                clients: match config.schedule.has_episodes() {
+                    true => {
+                        first
+                            .clients
+                            .div_ceil(FIRST_WORKLOAD_FACTOR * first.nodes.len())
+                            * first.nodes.len()
+                    }
+                    false => first.clients,
+                },
+                time: time(config),
+                dir: &first.dir.folder(&recorded.folder)?,
+                counters: &counted,
+                sifted: Default::default(),
+                ..first
+            })?,
+        );
         counters.push(counted);
     }
     Ok((clients, counters))

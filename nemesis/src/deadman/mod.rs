@@ -41,6 +41,17 @@ const LAST: &str = "00000000";
 /// The timers on the nodes of a run. A run whose processes end with schism has no timers.
 pub struct DeadMan(Option<Arc<Timers>>);
 
+/// Where the undo commands go for what lasts as long as a run, such as a mount.
+#[derive(Clone, Copy)]
+pub struct RunUndo<'a> {
+    /// The name that tells this run's changes from those of other runs.
+    pub run: &'a str,
+    /// The record on disk.
+    pub undo_log: &'a UndoLog,
+    /// The timers on the nodes.
+    pub deadman: &'a DeadMan,
+}
+
 /// A handle that ends the timers if a run never reaches its first fault, because the run failed or was stopped.
 pub struct UnusedTimers(Option<Arc<Timers>>);
 

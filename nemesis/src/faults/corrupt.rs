@@ -195,7 +195,12 @@ impl Corrupt {
         } else {
             apply
         };
-        let probe = effect(node, damage_file("status", &record).idempotent(), some(), none());
+        let probe = effect(
+            node,
+            damage_file("status", &record).idempotent(),
+            some(),
+            none(),
+        );
         let action = Action {
             node: node.name.clone(),
             apply,

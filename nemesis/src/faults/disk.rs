@@ -161,9 +161,11 @@ impl Disk {
             return once(
                 processes,
                 node,
-                (helper, &mark),
+                helper,
+                &mark,
                 &data.directories(node),
-                (how == Trouble::Stall, !self.drops_unsynced()),
+                how == Trouble::Stall,
+                !self.drops_unsynced(),
             );
         }
         let file = format!(".schism-{mark}");
@@ -249,9 +251,11 @@ impl Disk {
 fn once(
     processes: &dyn Processes,
     node: &Node,
-    (helper, mark): (&str, &str),
+    helper: &str,
+    mark: &str,
     dirs: &[String],
-    (stall, keep): (bool, bool),
+    stall: bool,
+    keep: bool,
 ) -> Result<(Action, Vec<Probe>), Skip> {
     let on_node = |words: &[&str]| {
         Command::new([&[helper, "node"], words].concat())

@@ -92,9 +92,9 @@ impl Planner<'_> {
     fn plan_in(&self, view: &View<'_>, spec: &FaultSpec, to: &[Node]) -> Planned {
         match spec {
             FaultSpec::Maintenance(it) if to.is_empty() => {
-                it.with_chores(view, self.seed, (self.view.nodes, false))
+                it.with_chores(view, self.seed, self.view.nodes, false)
             }
-            FaultSpec::Maintenance(it) => it.with_chores(view, self.seed, (to, true)),
+            FaultSpec::Maintenance(it) => it.with_chores(view, self.seed, to, true),
             FaultSpec::Partition(it) => {
                 Ok((it.plan_within(view, self.view, self.seed)?, Vec::new()))
             }

@@ -102,7 +102,7 @@ impl Fault for Maintenance {
     }
     choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
-        Ok(self.with_chores(view, seed, (view.nodes, false))?.0)
+        Ok(self.with_chores(view, seed, view.nodes, false)?.0)
     }
     fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
         process::wants_leader(&self.at, has_leader, seed)
@@ -115,7 +115,8 @@ impl Maintenance {
         &self,
         view: &View<'_>,
         seed: u64,
-        (to, must_go): (&[Node], bool),
+        to: &[Node],
+        must_go: bool,
     ) -> Result<(Plan, Vec<String>), Skip> {
         let administration = view
             .system

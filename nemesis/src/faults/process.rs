@@ -38,16 +38,28 @@ pub(super) fn wants_leader(at: &[Aim], has_leader: bool, seed: u64) -> bool {
     choice::draw(at, defaults(has_leader), &mut rng) == Aim::Leader
 }
 
-pub(super) fn plan(process_action: &ProcessAction, at: &[Aim], view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
+pub(super) fn plan(
+    process_action: &ProcessAction,
+    at: &[Aim],
+    view: &View<'_>,
+    seed: u64,
+) -> Result<Plan, Skip> {
     let processes = controlled(view)?;
-    let plan = each(process_action.kind, process_action.words, at, view, seed, |node| {
-        Ok(Action {
-            node: node.name.clone(),
-            apply: (process_action.apply)(processes, node),
-            undo: (process_action.undo)(processes, node),
-            probe: state(processes, node, Expect::Prints(process_action.state.into())),
-        })
-    })?;
+    let plan = each(
+        process_action.kind,
+        process_action.words,
+        at,
+        view,
+        seed,
+        |node| {
+            Ok(Action {
+                node: node.name.clone(),
+                apply: (process_action.apply)(processes, node),
+                undo: (process_action.undo)(processes, node),
+                probe: state(processes, node, Expect::Prints(process_action.state.into())),
+            })
+        },
+    )?;
     silent(plan, view)
 }
 

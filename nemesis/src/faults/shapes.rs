@@ -200,7 +200,11 @@ pub(super) fn drawn<'a>(
 }
 
 /// Cuts only the links between two sets of nodes.
-fn between<'a>(view: &View<'a>, near: Vec<String>, far: &[String]) -> Result<AssignedShape<'a>, Skip> {
+fn between<'a>(
+    view: &View<'a>,
+    near: Vec<String>,
+    far: &[String],
+) -> Result<AssignedShape<'a>, Skip> {
     let mut order = Vec::from_iter(view.nodes);
     order.sort_by_key(|it| !near.contains(&it.name));
     let crosses =

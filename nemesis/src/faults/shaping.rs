@@ -65,7 +65,8 @@ pub(super) fn shape(
         }
         let helper = view.helper(node)?;
         let own_seed = seed.wrapping_add(at as u64);
-        let commands = shaper.shaping_commands((means, layer), &fault, (node, helper), own_seed, &peers);
+        let commands =
+            shaper.shaping_commands((means, layer), &fault, (node, helper), own_seed, &peers);
         plan.actions.push(Action {
             node: node.name.clone(),
             apply: commands.apply,

@@ -43,7 +43,9 @@ impl Injector {
     /// Notes the circumstances of `inject`.
     pub(super) fn attempting<T>(
         &self,
-        (fault, spec, seed): (FaultId, &FaultSpec, u64),
+        fault: FaultId,
+        spec: &FaultSpec,
+        seed: u64,
         inject: impl FnOnce() -> T,
     ) -> T {
         let is_crowded = || self.registry.active().iter().any(|it| *it != fault);

@@ -40,7 +40,8 @@ impl Injector {
         fault: FaultId,
         spec: &FaultSpec,
         seed: u64,
-        (before, when): (Option<&Conditions>, Option<String>),
+        before: Option<&Conditions>,
+        when: Option<String>,
     ) -> Result<(Arc<Plan>, Conditions, Facts), Declined> {
         let has_leader = self.system.primaries().is_some();
         let (mut scopes, aim) = (Scopes::of(&self.cluster, &*self.system), spec.aim_for(seed));

@@ -30,6 +30,16 @@ pub(super) struct Request<'a> {
     pub(super) can_wait: bool,
 }
 
+/// Why a fault could not be undone if schism died.
+#[derive(Debug, thiserror::Error)]
+enum NotSecured {
+    #[error(transparent)]
+    UndoLog(#[from] crate::UndoLogError),
+    /// What each node has said whose timer did not take the undo.
+    #[error("{}", .0.join("; "))]
+    Timers(Vec<String>),
+}
+
 /// A fault whose nodes and commands have been chosen.
 struct Injection {
     fault: FaultId,
@@ -72,7 +82,7 @@ impl Injector {
         let fired = self.fired(fault, spec);
         let aimed = fired.as_ref().map_or(spec, |(_, aimed)| aimed);
         let when = fired.as_ref().map(|(trap, _)| trap.words());
-        let (plan, among, mut facts) = match self.decide(fault, aimed, seed, (before, when)) {
+        let (plan, among, mut facts) = match self.decide(fault, aimed, seed, before, when) {
             Ok(decided) => decided,
             Err(Declined::ForNow(why)) if can_wait => {
                 return Err(Outcome::Fail(Reason::with_detail(NemesisOp::NO_ROOM, &why)));
@@ -121,7 +131,7 @@ impl Injector {
         } = *injection;
         if let Err(why) = self.secure(fault, order, plan) {
             self.registry.leave(fault);
-            return Err(self.not_injected(fault, plan, began, "not-secured", &why));
+            return Err(self.not_injected(fault, plan, began, "not-secured", &why.to_string()));
         }
         self.tell(
             fault,
@@ -136,21 +146,17 @@ impl Injector {
 
     /// Writes every undo to the undo log and gives it to the node's timer. If this fails, nothing was applied and no undo is
     /// pending.
-    fn secure(&self, fault: FaultId, order: &NemesisOp, plan: &Plan) -> Result<(), String> {
+    fn secure(&self, fault: FaultId, order: &NemesisOp, plan: &Plan) -> Result<(), NotSecured> {
         let known = self.undo_log.timers();
         for action in &plan.actions {
             if let Some(stop) = self.deadman.stop_command(&action.node, &action.undo) {
                 let timer = (action.node.clone(), stop);
                 if !known.contains(&timer) {
-                    self.undo_log
-                        .timer(&timer.0, &timer.1)
-                        .map_err(|e| e.to_string())?;
+                    self.undo_log.timer(&timer.0, &timer.1)?;
                 }
             }
         }
-        self.undo_log
-            .planned(fault, order, plan)
-            .map_err(|e| e.to_string())?;
+        self.undo_log.planned(fault, order, plan)?;
         let errors: Vec<String> =
             executor::at_once(&plan.actions, |Action { node, undo, .. }| {
                 self.deadman.arm(node, fault, undo).err()
@@ -162,7 +168,7 @@ impl Injector {
             return Ok(());
         }
         executor::at_once(&plan.actions, |action| self.settled(fault, action));
-        Err(errors.join("; "))
+        Err(NotSecured::Timers(errors))
     }
 
     /// Tells the monitor of the processes which exits the fault may cause. Returns the nodes whose processes have already ended.

@@ -13,6 +13,7 @@
 //! but any number of faults may cut the same link.
 
 mod attempts;
+mod await_event;
 mod connections;
 mod decide;
 mod executor;
@@ -22,7 +23,6 @@ mod process_monitor;
 mod registry;
 mod traps;
 mod verify;
-mod await_event;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -32,6 +32,7 @@ use std::{
 
 pub use attempts::Attempt;
 use attempts::Attempts;
+pub use await_event::CallsSoFar;
 use connections::Wires;
 use control::{Cluster, Command, Net, RemoteExt, System};
 pub(crate) use executor::at_once;
@@ -47,7 +48,6 @@ use registry::Registry;
 pub(crate) use traps::Positions;
 use traps::Traps;
 use verify::{Phase, ProbeResults};
-pub use await_event::CallsSoFar;
 
 use crate::{
     Capabilities, DeadMan, Kind, NemesisOp, NemesisResult, PendingUndo, UndoLog,
@@ -230,14 +230,16 @@ impl Injector {
     /// Records in the undo log which files were copied to the nodes, so that `schism heal` can remove them if the run dies. Call
     /// this before the first order.
     pub fn note_uploads(&self) -> Result<(), crate::UndoLogError> {
-        self.capabilities.uploads.note(&self.undo_log, &self.deadman)
+        self.capabilities
+            .uploads
+            .note(&self.undo_log, &self.deadman)
     }
 
     /// Carries out an order, and returns after its last step. `Fail` means that no node was changed. `Info` means that the fault,
     /// or a part of it, may still be in force.
     pub fn carry_out(&self, order: &NemesisOp) -> Outcome<NemesisResult> {
         let inject = |fault, spec, seed, among, can_wait| {
-            self.attempting((fault, spec, seed), || {
+            self.attempting(fault, spec, seed, || {
                 self.inject(&injection::Request {
                     fault,
                     spec,
@@ -491,7 +493,8 @@ impl Injector {
         let seen = std::thread::scope(|scope| {
             let traffic =
                 (phase == Phase::During).then(|| scope.spawn(|| self.meets_traffic(plan)));
-            let probed = verify::verify(&self.cluster, plan, phase, within, &is_inconclusive, &stop);
+            let probed =
+                verify::verify(&self.cluster, plan, phase, within, &is_inconclusive, &stop);
             let traffic =
                 traffic.map(|it| it.join().unwrap_or_else(|e| std::panic::resume_unwind(e)));
             match traffic.flatten() {

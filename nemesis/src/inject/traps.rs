@@ -97,7 +97,10 @@ impl Trap {
 
     /// Returns the words that say when a fault struck.
     pub(super) fn words(&self) -> String {
-        let (cue, there) = (&self.triggered.cue, self.there.as_deref().unwrap_or_default());
+        let (cue, there) = (
+            &self.triggered.cue,
+            self.there.as_deref().unwrap_or_default(),
+        );
         let when = match (self.triggered.hold, cue.alone) {
             _ if self.is_overdue => "after waiting in vain for",
             (true, true) => "during a slow",
@@ -319,8 +322,14 @@ impl Injector {
     }
 
     fn give_up(&self, fault: FaultId) {
-        if let Some(Trap { triggered, armed, .. }) = self.disarm(fault) {
-            let plan = Plan::new(triggered.kind, format!("{} at {}", triggered.kind, triggered.cue));
+        if let Some(Trap {
+            triggered, armed, ..
+        }) = self.disarm(fault)
+        {
+            let plan = Plan::new(
+                triggered.kind,
+                format!("{} at {}", triggered.kind, triggered.cue),
+            );
             self.not_injected(fault, &plan, armed, "not-reached", "not reached");
         }
     }
@@ -445,7 +454,10 @@ impl Injector {
 
     /// Returns the directories of a node whose file operations are watched.
     fn directories(&self, node: &Node) -> Vec<String> {
-        let data = self.system.data_files().filter(|_| self.traps.watched.files);
+        let data = self
+            .system
+            .data_files()
+            .filter(|_| self.traps.watched.files);
         data.map(|data| data.directories(node)).unwrap_or_default()
     }
 

@@ -97,7 +97,8 @@ pub(super) fn verify(
                 if let (Role::Effect, Answer::Output(output)) = (probes[i].role, &answer) {
                     said[i] = clip(&output.text());
                 }
-                will_have_no_effect |= matches!(&answer, Answer::Output(it) if it.status == NO_EFFECT);
+                will_have_no_effect |=
+                    matches!(&answer, Answer::Output(it) if it.status == NO_EFFECT);
                 judged[i] = if is_inconclusive(probes[i]) {
                     ProbeVerdict::Inconclusive
                 } else {
@@ -161,12 +162,19 @@ fn put(cluster: &Cluster, probes: &[&Probe], which: &[usize]) -> Vec<(usize, Ans
     let batches: Vec<Vec<usize>> = by_node
         .into_values()
         .flat_map(|asked| {
-            (0..PARALLEL_PROBES.min(asked.len()))
-                .map(move |batch| asked.iter().copied().skip(batch).step_by(PARALLEL_PROBES).collect())
+            (0..PARALLEL_PROBES.min(asked.len())).map(move |batch| {
+                asked
+                    .iter()
+                    .copied()
+                    .skip(batch)
+                    .step_by(PARALLEL_PROBES)
+                    .collect()
+            })
         })
         .collect();
     executor::at_once(&batches, |batch| {
-        batch.iter()
+        batch
+            .iter()
             .map(|i| (*i, executor::ask(cluster, probes[*i], ONE_PROBE)))
             .collect::<Vec<_>>()
     })
@@ -233,7 +241,12 @@ fn clip(text: &str) -> String {
         .collect()
 }
 
-fn sum_up(probes: &[&Probe], judged: &[ProbeVerdict], said: &[String], phase: Phase) -> ProbeResults {
+fn sum_up(
+    probes: &[&Probe],
+    judged: &[ProbeVerdict],
+    said: &[String],
+    phase: Phase,
+) -> ProbeResults {
     let mut parts = Vec::new();
     let mut wrong = Vec::new();
     let mut has_effect = false;
@@ -262,7 +275,9 @@ fn sum_up(probes: &[&Probe], judged: &[ProbeVerdict], said: &[String], phase: Ph
                 }
             }
             ProbeVerdict::Unmet(said) => wrong.push(format!("{place}: {said}")),
-            ProbeVerdict::Unknown(why) => wrong.push(format!("{place}: could not be probed: {why}")),
+            ProbeVerdict::Unknown(why) => {
+                wrong.push(format!("{place}: could not be probed: {why}"))
+            }
             ProbeVerdict::Open => wrong.push(format!("{place}: not probed")),
         }
         // Count only the probes with a known result. Otherwise a probe that could not run would be reported as having crossed a
@@ -385,7 +400,10 @@ mod tests {
 
     #[test]
     fn counts_must_be_numbers_above_zero() {
-        assert_eq!(judge(&Expect::Positive, &output(0, "7\n")), ProbeVerdict::Met);
+        assert_eq!(
+            judge(&Expect::Positive, &output(0, "7\n")),
+            ProbeVerdict::Met
+        );
         assert!(matches!(
             judge(&Expect::Positive, &output(0, "0")),
             ProbeVerdict::Unmet(_)

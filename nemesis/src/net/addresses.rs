@@ -102,7 +102,12 @@ fn further(cluster: &Cluster, taken: &BTreeSet<IpAddr>) -> BTreeMap<String, Vec<
         None => Ok(own(&remote.exec(&ask)?.text())),
     });
     let own = Vec::from_iter(own.into_iter().map(Result::unwrap_or_default));
-    let host = |node: &Node| hosts::first_on_host(cluster, node).unwrap_or(node).name.clone();
+    let host = |node: &Node| {
+        hosts::first_on_host(cluster, node)
+            .unwrap_or(node)
+            .name
+            .clone()
+    };
     let is_unique = |ip: &&IpAddr| {
         let having = cluster
             .nodes()

@@ -191,7 +191,10 @@ impl Endpoints<'_> {
 
     /// Returns whether a server on any node runs this program. One that has just been started may not be known as a server yet.
     fn is_server(&self, program: &str) -> bool {
-        let listeners = self.node_sockets.iter().flat_map(|it| it.sockets.listeners());
+        let listeners = self
+            .node_sockets
+            .iter()
+            .flat_map(|it| it.sockets.listeners());
         let mut holders = listeners
             .filter(|it| it.is_servers)
             .flat_map(|it| &it.holder);
@@ -206,14 +209,17 @@ impl Endpoints<'_> {
                 let port = it.remote.port();
                 port == PROBE_PORT || (port == sockets_of.client_port && !it.is_established)
             };
-            for call in sockets_of.calls().filter(|it| it.is_servers && !is_probe(it)) {
+            for call in sockets_of
+                .calls()
+                .filter(|it| it.is_servers && !is_probe(it))
+            {
                 let route = Route {
                     from,
                     links: Vec::new(),
                     detour: None,
                     to: Goal::Outside(call.remote),
                 };
-                self.follow((from, call), route, &mut Vec::new(), &mut routes);
+                self.follow(from, call, route, &mut Vec::new(), &mut routes);
             }
         }
         routes
@@ -222,7 +228,8 @@ impl Endpoints<'_> {
     /// Adds the routes that go on with a connection that a node has made. `relays` has the processes that were already followed.
     fn follow(
         &self,
-        (here, call): (usize, &Socket),
+        here: usize,
+        call: &Socket,
         mut route: Route,
         relays: &mut Vec<(usize, u32)>,
         routes: &mut Vec<Route>,
@@ -235,11 +242,16 @@ impl Endpoints<'_> {
         let (host, port) = (&self.node_sockets[there].addresses, call.remote.port());
         let is_called =
             |it: &NodeSockets| !host.is_empty() && it.addresses == *host && it.serves(port);
-        let there = self.node_sockets.iter().position(is_called).unwrap_or(there);
+        let there = self
+            .node_sockets
+            .iter()
+            .position(is_called)
+            .unwrap_or(there);
         let sockets_of = &self.node_sockets[there];
         if there != here {
             let unknown = [(here, source), (there, call.remote.ip())].into_iter();
-            let mut unknown = unknown.filter(|(of, ip)| !self.node_sockets[*of].addresses.contains(ip));
+            let mut unknown =
+                unknown.filter(|(of, ip)| !self.node_sockets[*of].addresses.contains(ip));
             match unknown.next() {
                 Some((_, ip)) => drop(route.detour.get_or_insert(format!("by the address {ip}"))),
                 None => route.links.push(link(here, there)),
@@ -262,7 +274,7 @@ impl Endpoints<'_> {
         }
         let is_its = |it: &&Socket| it.holder.as_ref().is_some_and(|(id, _)| id == process);
         for next in sockets_of.calls().filter(is_its) {
-            self.follow((there, next), route.clone(), relays, routes);
+            self.follow(there, next, route.clone(), relays, routes);
         }
     }
 

@@ -29,7 +29,7 @@ pub use self::{
 };
 use self::{
     quiet::QuietWindows,
-    track::{Follow, Source, TrackState, Track},
+    track::{Follow, Source, Track, TrackState},
 };
 use crate::{
     Aim, Awaited, BadSpec, FaultSpec, Faults, Kind, Nemesis, NemesisOp, NemesisResult, Place as _,
@@ -214,7 +214,8 @@ impl Schedule {
     /// Lets the faults that wait for room try again.
     fn make_room(&mut self, now: Nanos) {
         for track in &mut self.tracks {
-            if let (Some(_), TrackState::Resting { until }) = (track.waits_until, &mut track.state) {
+            if let (Some(_), TrackState::Resting { until }) = (track.waits_until, &mut track.state)
+            {
                 *until = now;
             }
         }
@@ -410,7 +411,10 @@ impl Generator<Nemesis> for Schedule {
             // The track continues even if healing failed. The fault stays in the undo log of faults that must still be undone, and
             // healing is tried again at the end of the run.
             TrackState::Healing { began, follow, .. } => follow.state(*began, now),
-            TrackState::Resting { .. } | TrackState::Armed { .. } | TrackState::InForce { .. } | TrackState::Over => {
+            TrackState::Resting { .. }
+            | TrackState::Armed { .. }
+            | TrackState::InForce { .. }
+            | TrackState::Over => {
                 return;
             }
         };

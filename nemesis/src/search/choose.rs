@@ -147,7 +147,10 @@ impl Opening {
     fn causes(&self) -> Vec<&str> {
         match self {
             Self::Together(injections) if injections.is_empty() => vec![IDLE],
-            Self::Together(injections) => injections.iter().map(|injection| injection.cause.as_str()).collect(),
+            Self::Together(injections) => injections
+                .iter()
+                .map(|injection| injection.cause.as_str())
+                .collect(),
             Self::Lag(..) => vec![LAG],
         }
     }
@@ -513,7 +516,8 @@ impl Chooser {
             _ => aim,
         };
         let mut injection = self.injection(way);
-        (injection.cause, injection.fault) = (way.fault.kind().word().to_owned(), way.fault.aimed([at]));
+        (injection.cause, injection.fault) =
+            (way.fault.kind().word().to_owned(), way.fault.aimed([at]));
         // A failed sync gives up its data, which shows only when the cache is gone.
         let forgets = way.is_one_error() && cue.op == Some(FileOp::Sync);
         let crashes = self.ways.iter().filter(|it| forgets && it.crashes());
@@ -579,7 +583,11 @@ impl Chooser {
             for _ in 0..others {
                 let cause = self.causes.choose(&mut self.rng).cloned();
                 // A second fault of the same kind would mostly be skipped, to keep a majority.
-                let cause = cause.filter(|cause| injections.iter().all(|injection| injection.cause != cause.name));
+                let cause = cause.filter(|cause| {
+                    injections
+                        .iter()
+                        .all(|injection| injection.cause != cause.name)
+                });
                 injections.extend(cause.map(|cause| self.injection(&cause)));
             }
         }
@@ -620,7 +628,9 @@ impl Chooser {
         Opening::Lag(
             Box::new(cut),
             *BEHIND.choose(&mut self.rng).expect("there are distances"),
-            some.into_iter().map(|chore| self.injection(chore)).collect(),
+            some.into_iter()
+                .map(|chore| self.injection(chore))
+                .collect(),
         )
     }
 

@@ -4,19 +4,19 @@
 mod choose;
 mod cost;
 mod coverage;
-mod ways;
 #[cfg(test)]
 mod tests;
+mod ways;
 
 use std::path::PathBuf;
 
 use serde::Deserialize;
 
+pub use self::coverage::{Coverage, Covered, Episode, Tries};
 pub(crate) use self::{
-    choose::{Chooser, ClusterFacts, EpisodePlan, Injection, Opening, EpisodeResult, Strike},
+    choose::{Chooser, ClusterFacts, EpisodePlan, EpisodeResult, Injection, Opening, Strike},
     ways::{LAG, of_chore},
 };
-pub use self::coverage::{Coverage, Covered, Episode, Tries};
 
 /// The options of `schedule: search`.
 #[derive(Debug, Clone, PartialEq, Deserialize)]

@@ -6,7 +6,7 @@ use history::Nanos;
 
 use super::{
     Coverage, Episode, Search,
-    choose::{Chooser, ClusterFacts, EpisodePlan, Opening, EpisodeResult},
+    choose::{Chooser, ClusterFacts, EpisodePlan, EpisodeResult, Opening},
 };
 
 const WAL: &str = "sync wal";
@@ -26,11 +26,15 @@ fn imagine(plan: &EpisodePlan, number: u64) -> EpisodeResult {
     match &plan.opening {
         Opening::Lag(..) => seen.extend([TRANSFER]),
         Opening::Together(injections) => {
-            seen.extend(injections.iter().filter_map(|injection| match injection.cause.as_str() {
-                "maintenance snapshot" => Some(SNAPSHOT),
-                "kill" | "lose-unsynced" => Some(REPLAY),
-                _ => None,
-            }))
+            seen.extend(
+                injections
+                    .iter()
+                    .filter_map(|injection| match injection.cause.as_str() {
+                        "maintenance snapshot" => Some(SNAPSHOT),
+                        "kill" | "lose-unsynced" => Some(REPLAY),
+                        _ => None,
+                    }),
+            )
         }
     }
     let mut struck = Vec::new();
@@ -324,7 +328,10 @@ fn a_power_failure_follows_a_failed_sync_and_nothing_else() {
     let strikes = Vec::from_iter(plans.iter().flat_map(|plan| &plan.strikes));
     for strike in &strikes {
         let is_sync = strike.way == "one-error" && strike.cue.moment().starts_with("sync ");
-        let then = strike.then.as_ref().map(|injection| injection.fault.kind().word());
+        let then = strike
+            .then
+            .as_ref()
+            .map(|injection| injection.fault.kind().word());
         assert_eq!(then, is_sync.then_some("lose-unsynced"), "{strike:?}");
     }
     assert!(strikes.iter().any(|strike| strike.then.is_some()));

@@ -58,7 +58,11 @@ impl StoryInterpreter<'_> {
         let Some(event) = self.detained.remove(&at) else {
             return Ok(());
         };
-        let remote = self.injector.cluster_and_system().0.remote(&self.network.names[at]);
+        let remote = self
+            .injector
+            .cluster_and_system()
+            .0
+            .remote(&self.network.names[at]);
         let said = remote
             .run(&Command::script(ADMIT, [""; 0]).root())
             .map_err(|e| e.to_string())?;

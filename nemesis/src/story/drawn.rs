@@ -148,7 +148,8 @@ impl StoryInterpreter<'_> {
         };
         let done = drawn.chores.iter().filter(|it| **it == step.verb).count();
         drawn.chores.push(step.verb.clone());
-        let is_late = (drawn.began).is_some_and(|it| self.injector.now().since(it.0) > CHORE_LIMIT.0);
+        let is_late =
+            (drawn.began).is_some_and(|it| self.injector.now().since(it.0) > CHORE_LIMIT.0);
         is_late && done >= CHORE_LIMIT.1 && self.due.front().is_some_and(|it| it.moment.is_none())
     }
 

@@ -133,7 +133,12 @@ impl<'a> StoryInterpreter<'a> {
         switch: Option<Switch>,
         setup: StorySetup<'a, '_>,
     ) -> Result<Self, String> {
-        let StorySetup { story, faults, seed, .. } = setup;
+        let StorySetup {
+            story,
+            faults,
+            seed,
+            ..
+        } = setup;
         let is_quiet = !story.has_episodes();
         let (network, groups) = (
             Network::new(injector, switch),
@@ -145,10 +150,7 @@ impl<'a> StoryInterpreter<'a> {
             Story::Drawn(walk) if !is_quiet => {
                 let has_switch = network.switch.is_some();
                 Some(DrawnEpisodes::new(
-                    injector,
-walk, &setup,
-                    &groups,
-                    has_switch,
+                    injector, walk, &setup, &groups, has_switch,
                 )?)
             }
             _ => None,
@@ -572,7 +574,7 @@ impl StoryInterpreter<'_> {
         let looks_ahead = owner.is_none() && aimed.step.verb != Verb::Look;
         let fault = match planned_faults.zip(triggered_at.as_ref()) {
             Some(((planned_faults, end), triggered_at)) => self
-                .enter(&aimed.step, (&planned_faults, &triggered_at.applied), &end)
+                .enter(&aimed.step, &planned_faults, &triggered_at.applied, &end)
                 .and_then(|fault| self.look_ahead().map(|()| fault)),
             None if looks_ahead => self.look_ahead().and_then(|()| self.carry_out(&aimed)),
             None => self.carry_out(&aimed),
@@ -601,7 +603,8 @@ impl StoryInterpreter<'_> {
         {
             step.node = Some(self.spell(&self.hit_by(fault)));
         }
-        let has_no_effect = self.is_quiet() && fault.is_none() && (end.is_some() || is_work(&step.verb));
+        let has_no_effect =
+            self.is_quiet() && fault.is_none() && (end.is_some() || is_work(&step.verb));
         nodes.retain(|_| !has_no_effect);
         let leader = self.reported.take();
         let record = StepRecord {

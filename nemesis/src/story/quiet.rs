@@ -46,10 +46,10 @@ impl Quiet {
         };
         let memory = walk.memory.as_deref().map(Coverage::read).transpose();
         let memory = memory.map_err(|e| format!("cannot read the story's `memory`: {e}"))?;
-        let means = (faults.kinds(), super::chores(injector, faults));
+        let chores = super::chores(injector, faults);
         let memory = memory.unwrap_or_default().sequences;
         Ok(Self {
-            walker: Some(Walker::new(walk, means, memory, seed)),
+            walker: Some(Walker::new(walk, faults.kinds(), chores, memory, seed)),
             ..Self::default()
         })
     }

@@ -65,7 +65,14 @@ fn overlapping(all: &[Injection], role: Option<Role>) -> Vec<Step> {
 /// Cuts off a follower until it has missed so many calls, has the leader do chores, and lets the follower return.
 fn lag(cut: &Injection, calls: u32, chores: &[Injection], injector: &Injector) -> Vec<Step> {
     let leaders = injector.leading();
-    let mut nodes = Vec::from_iter(injector.cluster_and_system().0.nodes().iter().map(|it| &it.name));
+    let mut nodes = Vec::from_iter(
+        injector
+            .cluster_and_system()
+            .0
+            .nodes()
+            .iter()
+            .map(|it| &it.name),
+    );
     let turn = cut.seed % nodes.len() as u64;
     nodes.rotate_left(turn as usize);
     nodes.sort_by_key(|name| leaders.contains(name));

@@ -40,7 +40,11 @@ pub(super) struct PlannedFault {
 /// Injects faults at once, and returns for each whether it was applied.
 pub(super) fn strike(injector: &Injector, planned_faults: &[PlannedFault]) -> Vec<bool> {
     at_once(planned_faults, |planned_fault| {
-        let (fault, spec, seed) = (planned_fault.fault, planned_fault.spec.clone(), planned_fault.seed);
+        let (fault, spec, seed) = (
+            planned_fault.fault,
+            planned_fault.spec.clone(),
+            planned_fault.seed,
+        );
         let outcome = injector.carry_out(&NemesisOp::Inject { fault, spec, seed });
         matches!(outcome, Outcome::Ok(_))
     })
@@ -52,7 +56,9 @@ impl StoryInterpreter<'_> {
         let kind = match step.verb {
             Verb::Replace => return None,
             // The strike of a search must be injected by the thread of its trap.
-            _ if step.lasting.is_some() && (step.spec.is_none() || step.moment.is_none()) => return None,
+            _ if step.lasting.is_some() && (step.spec.is_none() || step.moment.is_none()) => {
+                return None;
+            }
             // It is verified by probes, and takes the options of `partition`.
             Verb::Cut if self.is_quiet() && step.is_single() => Kind::Partition,
             Verb::Inject(kind) => kind,
@@ -87,7 +93,11 @@ impl StoryInterpreter<'_> {
     }
 
     /// Returns the faults of a step: one for each of these nodes, or a single one whose nodes the injector chooses.
-    pub(super) fn planned_faults(&mut self, step: &Step, nodes: Option<&[usize]>) -> Vec<PlannedFault> {
+    pub(super) fn planned_faults(
+        &mut self,
+        step: &Step,
+        nodes: Option<&[usize]>,
+    ) -> Vec<PlannedFault> {
         let aims = match nodes {
             Some(nodes) if !matches!(step.verb, Verb::Inject(_)) => {
                 Vec::from_iter((nodes.iter()).map(|at| (Some(*at), Some(self.name(*at)))))
@@ -126,13 +136,14 @@ impl StoryInterpreter<'_> {
         // A paused server that is passed over outlives its kill.
         let is_passed_over = |at: &usize| !free.contains(at) && !self.is_under(end, *at);
         if !matches!(step.verb, Verb::Inject(_))
-            && (planned_faults.is_empty() || *end == Verb::Start && nodes.iter().any(is_passed_over))
+            && (planned_faults.is_empty()
+                || *end == Verb::Start && nodes.iter().any(is_passed_over))
         {
             self.progress()
                 .miss("a node was still under an earlier fault");
         }
         let applied = strike(self.injector, &planned_faults);
-        self.enter(step, (&planned_faults, &applied), end)
+        self.enter(step, &planned_faults, &applied, end)
     }
 
     /// Takes note of the faults of a step, and clears away those that were not applied. Returns the first. In a quiet story, that is
@@ -140,7 +151,8 @@ impl StoryInterpreter<'_> {
     pub(super) fn enter(
         &mut self,
         step: &Step,
-        (planned_faults, applied): (&[PlannedFault], &[bool]),
+        planned_faults: &[PlannedFault],
+        applied: &[bool],
         end: &Verb,
     ) -> Result<Option<FaultId>, String> {
         let progress = self.progress();
@@ -154,7 +166,12 @@ impl StoryInterpreter<'_> {
             }
             if let Some(lasting) = step.lasting {
                 let lasting = lasting.of(self.failover());
-                self.in_background(planned_fault.spec.kind(), planned_fault.fault, lasting, |_| true);
+                self.in_background(
+                    planned_fault.spec.kind(),
+                    planned_fault.fault,
+                    lasting,
+                    |_| true,
+                );
                 continue;
             }
             let nodes = match planned_fault.node.or(self.there.filter(|_| !is_injected)) {
@@ -281,7 +298,8 @@ impl StoryInterpreter<'_> {
         let (injector, is_closed) = (Arc::clone(self.injector), Arc::clone(&self.is_closed));
         let thread = std::thread::spawn(move || {
             let until = begin(&injector).then(|| Instant::now() + lasting);
-            while until.is_some_and(|it| Instant::now() < it) && !is_closed.load(Ordering::Relaxed) {
+            while until.is_some_and(|it| Instant::now() < it) && !is_closed.load(Ordering::Relaxed)
+            {
                 std::thread::sleep(POLL_INTERVAL * 10);
             }
             heal(&injector, fault)

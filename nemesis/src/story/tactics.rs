@@ -356,7 +356,10 @@ impl EpisodeGenerator {
 
     /// Returns the plan of the next episode of a search, unless it has made its strikes.
     pub(super) fn next_plan(&mut self) -> Option<&EpisodePlan> {
-        let (most, chooser) = (self.options.moments.as_ref()?.strikes, self.chooser.as_mut()?);
+        let (most, chooser) = (
+            self.options.moments.as_ref()?.strikes,
+            self.chooser.as_mut()?,
+        );
         let goes_on = most.is_none_or(|most| chooser.strikes() < most);
         self.plan = goes_on.then(|| chooser.next());
         self.plan.as_ref()
@@ -453,7 +456,8 @@ impl EpisodeGenerator {
             // Of two words in a row on the load, the later one counts.
             let is_load = |it: &Step| matches!(it.verb, Verb::Load | Verb::Steady | Verb::Quiet);
             self.steps.pop_if(|last| is_load(last) && is_load(&step));
-            if kind.is_none_or(|it| self.has(it)) && (self.available.has_switch || !step.needs_switch())
+            if kind.is_none_or(|it| self.has(it))
+                && (self.available.has_switch || !step.needs_switch())
             {
                 self.steps.push(step);
             }

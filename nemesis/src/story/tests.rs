@@ -159,9 +159,9 @@ fn walk(
         majority,
         ..Walk::default()
     };
-    let means = (KINDS.to_vec(), vec!["compact".to_owned()]);
+    let chores = vec!["compact".to_owned()];
     let (mut node_states, mut steps) = (node_states(5, 0), Vec::new());
-    let mut walker = Walker::new(&options, means, memory.clone(), seed);
+    let mut walker = Walker::new(&options, KINDS.to_vec(), chores, memory.clone(), seed);
     while let Some(step) = walker.next(&node_states) {
         steps.push((step.clone(), node_states.present().len()));
         node_states.follow(&step);

@@ -143,7 +143,9 @@ impl StoryInterpreter<'_> {
             loop {
                 // The last look comes after the end, so that a short wait cannot miss what has happened.
                 let is_last = is_over.load(Ordering::Relaxed);
-                if let Some(there) = injector.await_trigger(trap, POLL_DURATION * u32::from(!is_last)) {
+                if let Some(there) =
+                    injector.await_trigger(trap, POLL_DURATION * u32::from(!is_last))
+                {
                     strikes.store(!own.is_empty(), Ordering::Relaxed);
                     let (at, applied) = (injector.now(), strike(&injector, &own));
                     return Some(Triggered { at, there, applied });

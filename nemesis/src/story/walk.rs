@@ -29,7 +29,8 @@ pub(super) struct Walker {
 impl Walker {
     pub(super) fn new(
         options: &Walk,
-        (kinds, chores): (Vec<Kind>, Vec<String>),
+        kinds: Vec<Kind>,
+        chores: Vec<String>,
         memory: BTreeMap<String, u64>,
         seed: u64,
     ) -> Self {

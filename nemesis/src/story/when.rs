@@ -31,7 +31,9 @@ pub(super) fn read(text: &str) -> Result<Cue, String> {
         ..Cue::default()
     };
     match first {
-        LOG if cluster_and_system.is_empty() => return Err("needs a part of a line after `log`".to_owned()),
+        LOG if cluster_and_system.is_empty() => {
+            return Err("needs a part of a line after `log`".to_owned());
+        }
         _ if cluster_and_system.is_empty() => return Err(format!("needs a file after `{first}`")),
         LOG => cue.log = Some(cluster_and_system),
         _ => cue.file = Some(cluster_and_system),
@@ -76,7 +78,9 @@ pub(super) fn write(cue: &Cue) -> String {
             cue.file.as_deref().unwrap_or_default(),
         ),
     };
-    let cluster_and_system = match cluster_and_system.starts_with('"') || cluster_and_system.contains(char::is_whitespace) {
+    let cluster_and_system = match cluster_and_system.starts_with('"')
+        || cluster_and_system.contains(char::is_whitespace)
+    {
         true => json!(cluster_and_system).to_string(),
         false => cluster_and_system.to_owned(),
     };

@@ -162,7 +162,9 @@ impl SwitchState {
             waits = flow.is_stranded
                 || (waits || flow.is_held) && (it.length > 0 || closes && flow.waiting > 0);
             // What is sent again already waits.
-            is_lost |= waits && (it.length > 0 && !is_new && flow.waiting > 0 || link_state.bytes > LINK_CAPACITY);
+            is_lost |= waits
+                && (it.length > 0 && !is_new && flow.waiting > 0
+                    || link_state.bytes > LINK_CAPACITY);
             if waits
                 && !flow.is_stranded
                 && link_state.rule != Rule::Cut
@@ -217,8 +219,10 @@ impl SwitchState {
             let flow = packet
                 .segment
                 .and_then(|it| self.flows.get_mut(&(link, it.ports)));
-            let is_stuck = link_state.rule == Rule::Cut || flow.as_ref().is_some_and(|it| it.is_stranded);
-            let is_held = (link_state.rule == Rule::Hold || flow.as_ref().is_some_and(|it| it.is_held))
+            let is_stuck =
+                link_state.rule == Rule::Cut || flow.as_ref().is_some_and(|it| it.is_stranded);
+            let is_held = (link_state.rule == Rule::Hold
+                || flow.as_ref().is_some_and(|it| it.is_held))
                 && packet.number > until;
             if is_stuck || is_held && link_state.credit == 0 && (packet.is_piece || !is_first) {
                 is_first &= is_stuck;
@@ -299,7 +303,8 @@ impl SwitchState {
             (self.deliver)(way.0.0, &reset.frame());
             let (link, ports) = back(*way);
             let link_state = self.link_states.entry(link).or_default();
-            link_state.waiting
+            link_state
+                .waiting
                 .retain(|it| it.segment.is_none_or(|it| it.ports != ports));
             link_state.bytes = link_state.waiting.iter().map(|it| it.frame.len()).sum();
             self.flows
@@ -356,6 +361,8 @@ impl SwitchState {
 
     /// Returns the number of pieces that were sent on a link.
     pub(crate) fn pieces(&self, link: Link) -> u64 {
-        self.link_states.get(&link).map_or(0, |link_state| link_state.pieces)
+        self.link_states
+            .get(&link)
+            .map_or(0, |link_state| link_state.pieces)
     }
 }

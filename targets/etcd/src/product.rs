@@ -42,10 +42,16 @@ pub struct Options {
 
 impl kit::Product for Product {
     const SAFE: &'static str = include_str!("safe.yaml");
-    const TIMERS: Option<kit::Timers> = Some(kit::Timers::settings(
-        4,
-        &[("heartbeat-interval", "50"), ("election-timeout", "500")],
-    ).by_makers(30, &[("heartbeat-interval", "100"), ("election-timeout", "1000")]));
+    const TIMERS: Option<kit::Timers> = Some(
+        kit::Timers::settings(
+            4,
+            &[("heartbeat-interval", "50"), ("election-timeout", "500")],
+        )
+        .by_makers(
+            30,
+            &[("heartbeat-interval", "100"), ("election-timeout", "1000")],
+        ),
+    );
     type Options = Options;
     const NAME: &'static str = "etcd";
     const ABOUT: &'static str =

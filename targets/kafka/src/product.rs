@@ -88,13 +88,16 @@ impl kit::Product for Product {
     };
 
     const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
-    const TIMERS: Option<kit::Timers> = Some(kit::Timers::FIXED.by_makers(180, &[
+    const TIMERS: Option<kit::Timers> = Some(kit::Timers::FIXED.by_makers(
+        180,
+        &[
             ("broker.session.timeout.ms", "9000"),
             ("broker.heartbeat.interval.ms", "2000"),
             ("controller.quorum.election.timeout.ms", "1000"),
             ("controller.quorum.fetch.timeout.ms", "2000"),
             ("replica.lag.time.max.ms", "30000"),
-        ]));
+        ],
+    ));
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         Self::deployed(options, Release::usual(&SOFTWARE), nodes)

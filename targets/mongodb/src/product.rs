@@ -22,16 +22,22 @@ pub struct Product;
 
 impl kit::Product for Product {
     const SAFE: &'static str = include_str!("safe.yaml");
-    const TIMERS: Option<kit::Timers> = Some(kit::Timers::settings(
-        5,
-        &[
-            ("rs.settings.electionTimeoutMillis", "3000"),
-            ("rs.settings.heartbeatIntervalMillis", "500"),
-        ],
-    ).by_makers(90, &[
-            ("rs.settings.electionTimeoutMillis", "10000"),
-            ("rs.settings.heartbeatIntervalMillis", "2000"),
-        ]));
+    const TIMERS: Option<kit::Timers> = Some(
+        kit::Timers::settings(
+            5,
+            &[
+                ("rs.settings.electionTimeoutMillis", "3000"),
+                ("rs.settings.heartbeatIntervalMillis", "500"),
+            ],
+        )
+        .by_makers(
+            90,
+            &[
+                ("rs.settings.electionTimeoutMillis", "10000"),
+                ("rs.settings.heartbeatIntervalMillis", "2000"),
+            ],
+        ),
+    );
     type Options = Options;
     const NAME: &'static str = "mongodb";
     const ABOUT: &'static str = "MongoDB from conda-forge, a replica set or shards over SSH; or servers that are already running: --at HOST:PORT";

@@ -87,11 +87,14 @@ impl kit::Product for Product {
     };
 
     const SOFTWARE: Option<&'static Software> = Some(&software::SOFTWARE);
-    const TIMERS: Option<kit::Timers> = Some(kit::Timers::FIXED.by_makers(90, &[
+    const TIMERS: Option<kit::Timers> = Some(kit::Timers::FIXED.by_makers(
+        90,
+        &[
             ("wal_receiver_timeout", "60s"),
             ("wal_sender_timeout", "60s"),
             ("wal_retrieve_retry_interval", "5s"),
-        ]));
+        ],
+    ));
     const IMAGE: Option<kit::ImageSettings> = Some(kit::ImageSettings {
         default_user: Some("postgres"),
         user_variables: &["PGUSER"],

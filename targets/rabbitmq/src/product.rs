@@ -61,7 +61,8 @@ impl kit::Product for Product {
     };
 
     const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
-    const TIMERS: Option<kit::Timers> = Some(kit::Timers::FIXED.by_makers(150, &[("net_ticktime", "60")]));
+    const TIMERS: Option<kit::Timers> =
+        Some(kit::Timers::FIXED.by_makers(150, &[("net_ticktime", "60")]));
     const IMAGE: Option<kit::ImageSettings> = Some(kit::ImageSettings::login(
         "^RABBITMQ_DEFAULT_USER",
         "^RABBITMQ_DEFAULT_PASS",

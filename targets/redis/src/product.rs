@@ -85,13 +85,16 @@ impl kit::Product for Product {
     };
 
     const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
-    const TIMERS: Option<kit::Timers> = Some(kit::Timers::FIXED.by_makers(400, &[
+    const TIMERS: Option<kit::Timers> = Some(kit::Timers::FIXED.by_makers(
+        400,
+        &[
             ("repl-timeout", "60"),
             ("min-replicas-max-lag", "10"),
             ("cluster-node-timeout", "15000"),
             ("sentinel.down-after-milliseconds", "30000"),
             ("sentinel.failover-timeout", "180000"),
-        ]));
+        ],
+    ));
     const IMAGE: Option<kit::ImageSettings> = Some(kit::ImageSettings {
         password_variables: &["REDISCLI_AUTH"],
         option: |stated| {

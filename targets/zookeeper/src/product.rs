@@ -35,7 +35,10 @@ impl Default for Options {
 
 impl kit::Product for Product {
     const SAFE: &'static str = include_str!("safe.yaml");
-    const TIMERS: Option<kit::Timers> = Some(kit::Timers::settings(8, &[("tickTime", "1000")]).by_makers(50, &[("tickTime", "2000"), ("syncLimit", "5")]));
+    const TIMERS: Option<kit::Timers> = Some(
+        kit::Timers::settings(8, &[("tickTime", "1000")])
+            .by_makers(50, &[("tickTime", "2000"), ("syncLimit", "5")]),
+    );
     type Options = Options;
     const NAME: &'static str = "zookeeper";
     const ABOUT: &'static str =

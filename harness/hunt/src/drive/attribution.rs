@@ -36,7 +36,8 @@ enum ConditionsResult {
 
 /// Tries the conditions alone, at most so many times. The whole run is tried in turn, for the rate that gives their misses a meaning.
 fn try_conditions<R>(
-    (alone, whole): (&R, &R),
+    alone: &R,
+    whole: &R,
     most: u32,
     mut shows: impl FnMut(&R) -> Result<Option<bool>, Failure>,
 ) -> Result<ConditionsResult, Failure> {
@@ -112,7 +113,7 @@ impl Hunter<'_> {
             .and_then(|mut whole| {
                 whole.end_at(found.until)?;
                 whole.wanted.by_words(symptom.seen.cause());
-                self.try_alone(job, (&whole, &symptom.seen), &suspect, most)
+                self.try_alone(job, &whole, &symptom.seen, &suspect, most)
             });
             match answer {
                 Ok(ConditionsResult::Suffice) => {
@@ -131,7 +132,8 @@ impl Hunter<'_> {
     fn try_alone(
         &self,
         job: usize,
-        (whole, seen): (&Replay, &Sighting),
+        whole: &Replay,
+        seen: &Sighting,
         suspect: &Suspect,
         most: u32,
     ) -> Result<ConditionsResult, Failure> {
@@ -164,7 +166,7 @@ impl Hunter<'_> {
             true => self.terms.budget + self.overtime(),
             false => self.state().closing.unwrap_or(self.terms.budget),
         };
-        let answer = try_conditions((&alone, whole), if is_state { 1 } else { most }, |replay| {
+        let answer = try_conditions(&alone, whole, if is_state { 1 } else { most }, |replay| {
             let (tried, runs) = self.attempt(job, replay, until)?;
             // A fault may have waited in vain for a moment that only another fault brings about.
             let had_conditions = || {
@@ -180,7 +182,9 @@ impl Hunter<'_> {
         })?;
         Ok(match answer {
             // Another run of this hunt, or the server's own words, must then speak for the cause.
-            ConditionsResult::TooRare if had_all && (*is_there || cause.is_named()) => ConditionsResult::Suffice,
+            ConditionsResult::TooRare if had_all && (*is_there || cause.is_named()) => {
+                ConditionsResult::Suffice
+            }
             ConditionsResult::Untried if suspect.is_accepted => untried,
             answer => answer,
         })
@@ -210,7 +214,7 @@ mod tests {
                     .map(|it| it == 'x'))
             };
             assert_eq!(
-                try_conditions((&0, &1), 5, shows).unwrap(),
+                try_conditions(&0, &1, 5, shows).unwrap(),
                 answer,
                 "{alone} {whole}"
             );

@@ -168,7 +168,7 @@ impl<'a> Preparation<'a> {
             record.hunt.id,
         ));
         swarm.limits().iter().for_each(|it| screen.note(it));
-        let mut tally = Tally::new(record, seed, &earlier, (known, baseline::today()));
+        let mut tally = Tally::new(record, seed, &earlier, known, baseline::today());
         tally.earlier = bugs;
         let state = State {
             tally,

@@ -239,7 +239,9 @@ impl Outcome {
         let undo_log = undo_log
             .filter(|path| path.exists())
             .map(|path| nemesis::UndoLog::open(&path));
-        undo_log.is_some_and(|undo_log| !undo_log.is_ok_and(|undo_log| undo_log.outstanding().is_empty()))
+        undo_log.is_some_and(|undo_log| {
+            !undo_log.is_ok_and(|undo_log| undo_log.outstanding().is_empty())
+        })
     }
 
     /// Returns true if the run was stopped.

@@ -126,7 +126,7 @@ impl Swarm {
             json!({ "memory": memory, "avoid": now.avoid, "lag": LAG, "goes_on": now.known.is_any || now.known.crashes })
         });
         match moments {
-            _ if has_episodes => self.episodes(draft, (&kinds, &first), moments)?,
+            _ if has_episodes => self.episodes(draft, &kinds, &first, moments)?,
             Some(search) => self.put(&mut draft.layers, "schedule", json!({ "search": search }))?,
             None => self.put(
                 &mut draft.layers,
@@ -248,7 +248,8 @@ impl Swarm {
     fn episodes(
         &self,
         draft: &mut Draft<'_>,
-        (kinds, first): (&[Kind], &[Kind]),
+        kinds: &[Kind],
+        first: &[Kind],
         moments: Option<Value>,
     ) -> Result<(), Failure> {
         // A dead connection is what a fault leaves behind, so the time in which an adapter says that its system recovers covers that.

@@ -99,7 +99,8 @@ impl Swarm {
                 draft.abilities.workloads.join(", ")
             ))
         })?;
-        served.retain(|it| doubt(it) < MOST_FAILED_STARTS.max(least + 1) || !self.is_free(WORKLOAD));
+        served
+            .retain(|it| doubt(it) < MOST_FAILED_STARTS.max(least + 1) || !self.is_free(WORKLOAD));
         Ok(served)
     }
 

@@ -358,7 +358,8 @@ impl Swarm {
             // The target may refuse every setup with several nodes.
             let now = Situation {
                 strikes_several: now.needs_several
-                    || (now.strikes_several || !now.tour.is_empty()) && number < MOST_REFUSED_DRAWS / 2,
+                    || (now.strikes_several || !now.tour.is_empty())
+                        && number < MOST_REFUSED_DRAWS / 2,
                 ..*now
             };
             drawn = drawn.or_else(|_| self.attempt(sampler, &now, turn));
@@ -511,7 +512,11 @@ impl Swarm {
     }
 
     /// Sets the defaults that a schedule has in an ordinary run, except for its faults.
-    fn set_schedule_defaults(&self, layers: &mut Layers, defaults: &[(&str, &str)]) -> Result<(), Failure> {
+    fn set_schedule_defaults(
+        &self,
+        layers: &mut Layers,
+        defaults: &[(&str, &str)],
+    ) -> Result<(), Failure> {
         let mut others = defaults.iter().filter(|(path, _)| *path != "faults");
         others.try_for_each(|(path, value)| self.put(layers, path, value))
     }
@@ -567,7 +572,8 @@ impl Swarm {
                 )
             };
             let has_served = |it: &&(_, usize, usize)| {
-                sampler.own(setups(false), &format!("{} on {}", it.1, it.2)) < MOST_REFUSED_DRAWS as u64
+                sampler.own(setups(false), &format!("{} on {}", it.1, it.2))
+                    < MOST_REFUSED_DRAWS as u64
             };
             let widest = all
                 .iter()

@@ -38,8 +38,16 @@ impl Timers {
 
     /// Adds the makers' values, and the seconds that a cluster may take to recover with them.
     #[must_use]
-    pub const fn by_makers(self, recovers_within: u64, makers: &'static [(&'static str, &'static str)]) -> Self {
-        Self { makers, recovers_within, ..self }
+    pub const fn by_makers(
+        self,
+        recovers_within: u64,
+        makers: &'static [(&'static str, &'static str)],
+    ) -> Self {
+        Self {
+            makers,
+            recovers_within,
+            ..self
+        }
     }
 
     /// Returns whether a pace divides any of them.

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use config::{Config};
+use config::Config;
 use control::{Cluster, Node, Remote, RemoteExt as _, Socket, Sockets, System};
 use exit::Failure;
 use reports::escape::inert;

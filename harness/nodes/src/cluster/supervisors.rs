@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use config::SupervisedConfig;
 use control::{Cluster, Command, Error, Node, Processes, RemoteExt as _, Supervised, System};
 use exit::Failure;
-use nemesis::{DeadMan, UndoLog};
+use nemesis::RunUndo;
 use output::ui::Ui;
 
 use super::runtime::Runtime;
@@ -60,7 +60,11 @@ impl Supervisors {
 pub fn guard(
     cluster: &Cluster,
     system: &dyn System,
-    (run, ledger, deadman): (&str, &UndoLog, &DeadMan),
+    RunUndo {
+        run,
+        undo_log,
+        deadman,
+    }: RunUndo<'_>,
 ) -> Result<(), String> {
     const CLAIM: &str = r#"echo "$2" >"$1.run""#;
     const REMOVE: &str = r#"grep -qsvxF "$2" "$1.run" || rm -rf "$1" "$1".*"#;
@@ -73,7 +77,7 @@ pub fn guard(
         };
         let script = |text| Command::script(text, [&notes, run]).root().idempotent();
         remote.run(&script(CLAIM))?;
-        Ok(deadman.arm_for_run(&node.name, "notes", &script(REMOVE), ledger))
+        Ok(deadman.arm_for_run(&node.name, "notes", &script(REMOVE), undo_log))
     });
     each.into_iter()
         .try_for_each(|it| it.map_err(|e| e.to_string())?)

@@ -22,7 +22,9 @@ impl Runs {
     /// Reads a command, which may have a script for a shell. `usual` is the system's usual client port.
     pub(super) fn of(command: &str, usual: u16) -> Self {
         let is_in = |word: &str, all: &str| all.split(' ').any(|it| it == word);
-        let has = |word: &str, list: fn(&ContainerFacts) -> &Vec<String>| CONTAINERS.iter().flat_map(list).any(|it| it == word);
+        let has = |word: &str, list: fn(&ContainerFacts) -> &Vec<String>| {
+            CONTAINERS.iter().flat_map(list).any(|it| it == word)
+        };
         let own = CONTAINERS.iter().find(|it| it.port == usual);
         let one = |statement: &str| {
             let mut words = statement
@@ -38,7 +40,13 @@ impl Runs {
             Some(match program {
                 _ if has(program, |it| &it.helpers) => Self::Helper,
                 _ if is_in(program, IDLE) => Self::Nothing,
-                _ if own.iter().flat_map(|it| &it.servers).any(|it| it == program) => Self::Server,
+                _ if own
+                    .iter()
+                    .flat_map(|it| &it.servers)
+                    .any(|it| it == program) =>
+                {
+                    Self::Server
+                }
                 _ => Self::Unknown,
             })
         };

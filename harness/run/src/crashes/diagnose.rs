@@ -165,8 +165,10 @@ pub(super) fn examine(
     plan: &Plan<'_>,
     runner: &mut TrialRunner,
     work_queue: &WorkQueue,
-    (class, task): (Class, Task),
-    (tried, mark): (Tried, Mark),
+    class: Class,
+    task: Task,
+    tried: Tried,
+    mark: Mark,
 ) -> Result<(), Failure> {
     let mut causes = work_queue.causes();
     let is_too_late = plan.stop.is_stopped()
@@ -203,7 +205,8 @@ pub(super) fn examine(
         diagnosis,
     };
     let untested = experiments.cause();
-    let (mut kept, task, error) = match experiments.conduct(&causes, tried.end == End::FailedAgain) {
+    let (mut kept, task, error) = match experiments.conduct(&causes, tried.end == End::FailedAgain)
+    {
         Ok(Diagnosed::Known) => return Ok(()),
         Ok(Diagnosed::New(smallest)) => (smallest.map_or(tried, |it| *it), experiments.task, None),
         unclear => {
@@ -341,7 +344,8 @@ impl Experiments<'_> {
             journal: &origin.journal,
             records,
             gate: &|_: &Crash, shape: &str| {
-                (is_quick && work_queue.lock().marks.contains_key(shape)).then_some(End::FailedAgain)
+                (is_quick && work_queue.lock().marks.contains_key(shape))
+                    .then_some(End::FailedAgain)
             },
         };
         self.runner.try_state(self.plan, &attempt).map(Some)

@@ -23,7 +23,7 @@ use super::{
     record::Recorded,
     trial::{Attempt, End, Tried},
     trial_runner::TrialRunner,
-    work_queue::WorkQueue,
+    work_queue::{TrialCost, WorkQueue},
 };
 use crate::provision::{Provisioned, provision};
 
@@ -150,7 +150,8 @@ fn explore(
     notes.extend(origin.recording.has_mappings().then_some("the servers write through memory mappings, so kills are not tried while such a file exists"));
     notes.extend(origin.recording.is_sampled().then_some("at times, hundreds of files, names or sizes were not synced; only a sample of the states from those times is counted and tried"));
     let (origin, usual) = (Arc::new(origin), runner.usual);
-    let tally = |change: &dyn Fn(&mut analysis::crashes::Tally)| change(&mut work_queue.lock().tally);
+    let tally =
+        |change: &dyn Fn(&mut analysis::crashes::Tally)| change(&mut work_queue.lock().tally);
     let (coming, is_stuck) = (AtomicUsize::new(0), AtomicBool::new(false));
     let has_sought = AtomicBool::new(false);
     let further = || {
@@ -162,7 +163,9 @@ fn explore(
                 try_states(plan, &mut runner, work_queue)
             }
             Err(failure) => {
-                if !is_stuck.swap(true, Relaxed) && !plan.stop.is_stopped() && !work_queue.lock().is_over
+                if !is_stuck.swap(true, Relaxed)
+                    && !plan.stop.is_stopped()
+                    && !work_queue.lock().is_over
                 {
                     plan.ui
                         .note(&format!("no further labs are used: {}", failure.message));
@@ -335,7 +338,11 @@ fn further_runner(
 }
 
 /// Tries one state after the other.
-fn try_states(plan: &Plan<'_>, runner: &mut TrialRunner, work_queue: &WorkQueue) -> Result<(), Failure> {
+fn try_states(
+    plan: &Plan<'_>,
+    runner: &mut TrialRunner,
+    work_queue: &WorkQueue,
+) -> Result<(), Failure> {
     let nodes = &plan.meta.nodes;
     while let Some((class, task)) = work_queue.take() {
         let (began, origin, state) = (Instant::now(), &task.origin, &task.state);
@@ -382,8 +389,12 @@ fn try_states(plan: &Plan<'_>, runner: &mut TrialRunner, work_queue: &WorkQueue)
                 1000,
             ));
         }
-        let spent = (awaited.take(), time, time > runner.usual * 10 + SLOW);
-        work_queue.finish((class.clone(), task.clone()), &tried, spent, further);
+        let cost = TrialCost {
+            trouble: awaited.take(),
+            time,
+            is_slow: time > runner.usual * 10 + SLOW,
+        };
+        work_queue.finish(class.clone(), task.clone(), &tried, cost, further);
         let Some(mark) = work_queue.mark(&tried).filter(|it| !it.is_documented()) else {
             keep::offer(plan, runner, work_queue, tried, Some(&fillings))?;
             continue;
@@ -393,8 +404,10 @@ fn try_states(plan: &Plan<'_>, runner: &mut TrialRunner, work_queue: &WorkQueue)
             plan,
             runner,
             work_queue,
-            (class.clone(), task.clone()),
-            (tried, mark),
+            class.clone(),
+            task.clone(),
+            tried,
+            mark,
         )?;
     }
     Ok(())

@@ -38,7 +38,7 @@ use super::{
     crash::{Crash, DOWN, Fault, Stage},
     origin::{Origin, Task},
     queue::Class,
-    trial_runner::{Start, TrialRunner, ExitPhase},
+    trial_runner::{ExitPhase, Start, TrialRunner},
 };
 use crate::{
     context, drive,
@@ -167,7 +167,9 @@ impl Log {
         let watch = context::watch(
             plan.config,
             service,
-            (&dir, &runner.cluster, RunClock::since(zero)),
+            &dir,
+            &runner.cluster,
+            RunClock::since(zero),
             &Arc::new(plan.ui.muted()),
         );
         let runtime = tokio::runtime::Builder::new_current_thread()

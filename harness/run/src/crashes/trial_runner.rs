@@ -140,7 +140,8 @@ impl TrialRunner {
         crate::start::await_healthy(&self.cluster, &system, patient)?;
         let mut last = None;
         for trial_node in &mut self.trial_nodes.0 {
-            trial_node.listens = trial_node.link.life(WAIT_PER_NODE).map_err(broken)? == Life::Listens;
+            trial_node.listens =
+                trial_node.link.life(WAIT_PER_NODE).map_err(broken)? == Life::Listens;
             last = last.max(Some(trial_node.link.began().map_err(broken)?));
         }
         let began = last.expect("a lab has a node");

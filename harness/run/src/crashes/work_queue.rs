@@ -57,6 +57,16 @@ pub(super) struct QueueState {
 
 pub(super) type Trouble = (String, bool);
 
+/// What a trial has cost.
+pub(super) struct TrialCost {
+    /// What it has waited for.
+    pub(super) trouble: Option<Trouble>,
+    /// Its whole duration.
+    pub(super) time: Duration,
+    /// Whether that was far more than usual.
+    pub(super) is_slow: bool,
+}
+
 impl WorkQueue {
     pub(super) fn new(plan: &Plan<'_>) -> Self {
         let shared = QueueState {
@@ -167,13 +177,17 @@ impl WorkQueue {
         }
     }
 
-    /// Counts a trial, and adds the states of its recovery. `trouble` is what it has waited for. `time` is its whole duration, and
-    /// `is_slow` says whether that was far more than usual.
+    /// Counts a trial, and adds the states of its recovery.
     pub(super) fn finish(
         &self,
-        (class, mut task): (Class, Task),
+        class: Class,
+        mut task: Task,
         tried: &Tried,
-        (trouble, time, is_slow): (Option<Trouble>, Duration, bool),
+        TrialCost {
+            trouble,
+            time,
+            is_slow,
+        }: TrialCost,
         further: Vec<(Class, Task)>,
     ) {
         let mut shared = self.lock();

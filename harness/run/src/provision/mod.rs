@@ -491,7 +491,9 @@ fn filled_adapter(config: &Config) -> Result<Arc<AdapterFile>, Failure> {
     }
     match file? {
         file if !file.is_library() || config.nodes.takes_only_calls => Ok(Arc::new(file)),
-        file if NodeSource::of(config) == NodeSource::Machines && config.cluster.nodes.is_empty() => {
+        file if NodeSource::of(config) == NodeSource::Machines
+            && config.cluster.nodes.is_empty() =>
+        {
             Ok(Arc::new(file.on_nodes()))
         }
         file => Err(Failure::usage(format!(

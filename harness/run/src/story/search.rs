@@ -59,7 +59,8 @@ fn search(context: &RunContext, options: &Search) -> Result<(), Failure> {
     };
     let mut run = SearchRun {
         context,
-        interpreter: StoryInterpreter::new(&context.injector, None, setup).map_err(Failure::usage)?,
+        interpreter: StoryInterpreter::new(&context.injector, None, setup)
+            .map_err(Failure::usage)?,
         is_overloaded: false,
     };
     let _ = run.save();
@@ -143,7 +144,10 @@ impl SearchRun<'_> {
         let RunContext {
             injector, settle, ..
         } = self.context;
-        let (until, mut pauses) = (Instant::now() + *settle * RECOVERY_FACTOR, self.is_overloaded);
+        let (until, mut pauses) = (
+            Instant::now() + *settle * RECOVERY_FACTOR,
+            self.is_overloaded,
+        );
         let is_over = || self.interpreter.is_over();
         let is_late = || is_over() || Instant::now() >= until;
         while !is_late() && injector.revive_all(&is_over).is_some() {

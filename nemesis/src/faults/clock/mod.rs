@@ -386,7 +386,12 @@ fn told(clocks: &dyn Clocks, node: &Node, milliseconds: i64) -> Action {
 }
 
 /// Returns the action that changes the clocks of the processes.
-fn rewritten(view: &View<'_>, node: &Node, clock_error: &ClockError, seed: u64) -> Result<Action, Skip> {
+fn rewritten(
+    view: &View<'_>,
+    node: &Node,
+    clock_error: &ClockError,
+    seed: u64,
+) -> Result<Action, Skip> {
     let helper = view.helper(node)?;
     let file = pid_file(view.system, node).ok_or_else(|| {
         Skip(format!(

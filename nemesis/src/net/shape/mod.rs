@@ -226,7 +226,11 @@ mod tests {
         }
     }
 
-    fn shaping_commands(means: Method, layer: Layer, peers: &[(&Node, &Effect)]) -> ShapingCommands {
+    fn shaping_commands(
+        means: Method,
+        layer: Layer,
+        peers: &[(&Node, &Effect)],
+    ) -> ShapingCommands {
         let n1 = node(1);
         shaper(means).shaping_commands((means, layer), "f3", (&n1, "/opt/schism"), 9, peers)
     }

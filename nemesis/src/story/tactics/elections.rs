@@ -49,7 +49,11 @@ impl EpisodeGenerator {
         let side = format!("{leader}+{}", self.but(&leader, followers));
         self.say(&format!("hold {}", side.trim_end_matches('+')));
         let mut rivals: Option<String> = None;
-        for turn in 0..if has_two_candidates { 3 } else { self.pick(&[3, 4, 5]) } {
+        for turn in 0..if has_two_candidates {
+            3
+        } else {
+            self.pick(&[3, 4, 5])
+        } {
             let writes = if has_two_candidates && turn == 0 {
                 16
             } else {

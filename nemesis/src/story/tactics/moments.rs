@@ -168,7 +168,10 @@ impl EpisodeGenerator {
             .meanwhile
             .iter()
             .for_each(|it| self.cause(it, Some(&there)));
-        self.say(&format!("wait {}; end", While::fixed(strike.injection.lasting)));
+        self.say(&format!(
+            "wait {}; end",
+            While::fixed(strike.injection.lasting)
+        ));
         if let Some(load) = load {
             self.say(&format!("settle; {load}; calls 2 {there}; wait 150ms"));
             match &strike.then {

@@ -75,7 +75,11 @@ fn episodes(mut episode_generator: EpisodeGenerator, seen: &[&str]) -> Vec<Vec<S
 }
 
 fn steps(walk: &Walk, available: Available) -> Vec<Step> {
-    episodes(EpisodeGenerator::new(walk, available, None, 1).unwrap(), &[]).concat()
+    episodes(
+        EpisodeGenerator::new(walk, available, None, 1).unwrap(),
+        &[],
+    )
+    .concat()
 }
 
 fn has(steps: &[Step], text: &str) -> bool {

@@ -58,7 +58,11 @@ impl Part {
         }
         has_word(&self.title(), HELPERS)
             || self.runs(sought.port) == Runs::Helper
-            || CONTAINERS.iter().filter(|it| !it.as_coordinator.is_empty()).map(|it| (it.port, &*it.as_coordinator)).chain([CONSUL])
+            || CONTAINERS
+                .iter()
+                .filter(|it| !it.as_coordinator.is_empty())
+                .map(|it| (it.port, &*it.as_coordinator))
+                .chain([CONSUL])
                 .any(|it| it.0 != sought.port && has_word(&self.service.name, it.1))
     }
 
@@ -328,10 +332,12 @@ fn port(
     }
     let settings = CONTAINERS.iter().flat_map(|it| &it.port_settings);
     let settings = String::from_iter(settings.map(|it| format!("|{it}")));
-    let stated = Regex::new(&format!(r"(?mi)(?:--port|^port|_CLIENT_PORT{settings})[ =:]+(\d+)"))
-        .expect("the pattern is valid")
-        .captures(&part.settings)
-        .and_then(|it| it[1].parse().ok());
+    let stated = Regex::new(&format!(
+        r"(?mi)(?:--port|^port|_CLIENT_PORT{settings})[ =:]+(\d+)"
+    ))
+    .expect("the pattern is valid")
+    .captures(&part.settings)
+    .and_then(|it| it[1].parse().ok());
     let is_listed = ["ports", "expose"]
         .iter()
         .flat_map(|it| part.service.ports(it))

@@ -350,14 +350,28 @@ fn an_option_follows_from_the_file_unless_the_user_has_set_it() {
         ("postgres", shop, "database", Some("mine"), "mine"),
         ("postgres", "environment: { A: b }", "database", None, ""),
         #[cfg(feature = "all")]
-        ("redis", "command: redis-server --cluster-enabled yes", "topology", None, "cluster"),
+        (
+            "redis",
+            "command: redis-server --cluster-enabled yes",
+            "topology",
+            None,
+            "cluster",
+        ),
         #[cfg(feature = "all")]
-        ("redis", "command: redis-server --cluster-enabled yes", "topology", Some("redlock"), "redlock"),
+        (
+            "redis",
+            "command: redis-server --cluster-enabled yes",
+            "topology",
+            Some("redlock"),
+            "redlock",
+        ),
     ] {
         let mut target = TargetConfig::default();
         system.clone_into(&mut target.adapter);
         target.options = registry::find(system).unwrap().default_options();
-        target.options.extend(chosen.map(|it| (option.into(), it.into())));
+        target
+            .options
+            .extend(chosen.map(|it| (option.into(), it.into())));
         read(&format!("db: {{ image: db, {service} }}")).complete(&mut target);
         assert_eq!(target.options[option], expected, "{service}");
     }
