@@ -473,7 +473,7 @@ fn libfaketime_setup_records_its_cleanup_first_and_is_refused_with_power_faults(
     let undo_log = UndoLog::open(&dir.path().join("ledger.jsonl")).unwrap();
     let lay = |faults: &str| {
         let faults: Faults = serde_yaml::from_str(faults).unwrap();
-        let to = nemesis::RunUndo {
+        let to = schism_nemesis::RunUndo {
             run: "run-7",
             undo_log: &undo_log,
             deadman: &DeadMan::none(),

@@ -108,7 +108,7 @@ pub(super) fn run(
             drive::workload(
                 Started {
                     ready,
-                    watched: WatchedMoments::default(),
+                    sight: WatchedMoments::default(),
                     unprepared: None,
                 },
                 ui,

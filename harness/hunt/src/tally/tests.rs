@@ -22,6 +22,7 @@ fn tally(needs: Ordeal, nodes: usize) -> Tally {
         generator::Seed(1),
         &[],
         Default::default(),
+        Default::default(),
     )
 }
 
@@ -477,6 +478,7 @@ fn the_next_release_keeps_the_moments_but_not_the_exhausted_crash_states() {
             record,
             generator::Seed(1),
             std::slice::from_ref(&earlier),
+            Default::default(),
             Default::default(),
         );
         assert_eq!(

@@ -142,15 +142,17 @@ impl SearchRun<'_> {
     /// the process is started again. A system that seems unwell is also asked without load, because it may only be too busy.
     fn recovers(&mut self) -> bool {
         let RunContext {
-            injector, settle, ..
+            injector,
+            settle,
+            enough,
+            ..
         } = self.context;
         let (until, mut pauses) = (
             Instant::now() + *settle * RECOVERY_FACTOR,
             self.is_overloaded,
         );
-        let is_over = || self.interpreter.is_over();
-        let is_late = || is_over() || Instant::now() >= until;
-        while !is_late() && injector.revive_all(&is_over).is_some() {
+        let is_late = || self.interpreter.is_over() || Instant::now() >= until;
+        while !is_late() && injector.revive_all(&|| enough.is_stopped()).is_some() {
             self.context.further_rest.store(pauses, Ordering::Relaxed);
             let health = injector.health(*settle, &is_late);
             self.context.further_rest.store(false, Ordering::Relaxed);

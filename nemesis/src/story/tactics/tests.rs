@@ -56,7 +56,7 @@ fn walk(tactic: Tactic) -> Walk {
 fn episodes(mut episode_generator: EpisodeGenerator, seen: &[&str]) -> Vec<Vec<Step>> {
     let each = (0..250).map(|_| {
         let steps = episode_generator.episode();
-        let shown = Shown {
+        let shown = EpisodeResult {
             struck: steps
                 .iter()
                 .filter_map(|it| it.moment.as_ref())
@@ -66,7 +66,7 @@ fn episodes(mut episode_generator: EpisodeGenerator, seen: &[&str]) -> Vec<Vec<S
                 .filter(|it| !it.starts_with("rename") || has(&steps, "chore"))
                 .map(|it| ((*it).to_owned(), 5))
                 .collect(),
-            ..Shown::default()
+            ..EpisodeResult::default()
         };
         episode_generator.learn(shown, true);
         steps
@@ -238,7 +238,7 @@ fn the_tour_fits_the_cluster_and_goes_on_where_it_was_stopped() {
     // The first episode measures, and the third is interrupted.
     for is_done in [true, true, false] {
         episode_generator.episode();
-        episode_generator.learn(Shown::default(), is_done);
+        episode_generator.learn(EpisodeResult::default(), is_done);
     }
     assert_eq!(episode_generator.tour_left().unwrap()[0], "kill@router.one");
     let rest = steps(&tour(&["maintenance move", "pause"]), sharded());
