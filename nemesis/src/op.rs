@@ -124,7 +124,7 @@ pub struct Conditions {
 
 impl Conditions {
     /// Returns whether no other fault was in force.
-    pub fn is_none(&self) -> bool {
+    pub(crate) fn is_none(&self) -> bool {
         *self == Self::default()
     }
 }

@@ -188,7 +188,7 @@ impl View<'_> {
         format!("f{}", self.fault.0)
     }
     /// Returns the names of all nodes.
-    pub fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         self.nodes.iter().map(|n| n.name.clone()).collect()
     }
     /// Returns the impaired nodes: those that are killed, paused, or cut off from a majority.
@@ -198,7 +198,7 @@ impl View<'_> {
     }
     /// Returns how many more nodes may be impaired while a working majority remains. Faults of different kinds often overlap by
     /// chance, and this should not stop the whole system. Users who want to impair a majority can ask for it (`at: majority`).
-    pub fn spare(&self) -> usize {
+    pub(crate) fn spare(&self) -> usize {
         if self.tight {
             return 0;
         }
@@ -211,7 +211,7 @@ impl View<'_> {
             .ok_or_else(|| Skip(format!("schism has not been uploaded to {}", node.name)))
     }
     /// Returns the node with this name.
-    pub fn node(&self, name: &str) -> Result<&Node, Skip> {
+    pub(crate) fn node(&self, name: &str) -> Result<&Node, Skip> {
         self.nodes
             .iter()
             .find(|n| n.name == name)

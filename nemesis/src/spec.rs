@@ -165,7 +165,7 @@ impl FromStr for TrackSpec {
 
 impl Faults {
     /// Makes a list from tracks. Fails if a kind of fault appears twice.
-    pub fn new(tracks: Vec<TrackSpec>) -> Result<Self, BadSpec> {
+    pub(crate) fn new(tracks: Vec<TrackSpec>) -> Result<Self, BadSpec> {
         for (i, track) in tracks.iter().enumerate() {
             let kind = track.fault.kind();
             if tracks[..i].iter().any(|t| t.fault.kind() == kind) {

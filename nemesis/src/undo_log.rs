@@ -213,7 +213,7 @@ impl UndoLog {
     }
 
     /// Returns the path of the undo log.
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 

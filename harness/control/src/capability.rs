@@ -358,6 +358,23 @@ pub trait DataFiles: Send + Sync {
     }
 }
 
+/// Generates these methods of `impl System`, for a system that implements their capabilities itself: `capabilities!(processes, primaries)`.
+#[macro_export]
+macro_rules! capabilities {
+    ($($method:ident),+) => {$(
+        fn $method(&self) -> Option<&$crate::capabilities!(@trait $method)> {
+            Some(self)
+        }
+    )+};
+    (@trait administration) => { dyn $crate::Administration };
+    (@trait data_files) => { dyn $crate::DataFiles };
+    (@trait membership) => { dyn $crate::Membership };
+    (@trait net) => { dyn $crate::Net };
+    (@trait primaries) => { dyn $crate::Primaries };
+    (@trait processes) => { dyn $crate::Processes };
+    (@trait replicas) => { dyn $crate::Replicas };
+}
+
 /// The capability to tell which node leads.
 pub trait Primaries: Send + Sync {
     /// Returns the nodes that say that they lead now. The list is empty if there are none.

@@ -123,7 +123,7 @@ impl Daemon {
 
     /// Returns a command that asks the daemon to end with the given signal, such as `INT`. Apart from the signal, this works like
     /// [`terminate`](Self::terminate).
-    pub fn end_by(&self, signal: &str) -> Command {
+    pub(crate) fn end_by(&self, signal: &str) -> Command {
         self.script(include_str!("daemon/terminate.sh"), [signal.to_owned()])
             .deadline(Duration::from_secs(60))
     }

@@ -129,7 +129,7 @@ impl Frames {
     }
 
     /// Returns the size of the text in bytes.
-    pub fn size(&self) -> u64 {
+    pub(crate) fn size(&self) -> u64 {
         self.frames
             .last()
             .map_or(0, |last| last.from + u64::from(last.length))

@@ -54,6 +54,40 @@ macro_rules! versions_from {
     };
 }
 
+/// Generates the methods of `impl control::Processes` for nodes on this machine, whose system makes the commands with its method `command`.
+/// A file that uses this macro must import `Command` and `Node` from `control`.
+#[macro_export]
+macro_rules! local_processes {
+    () => {
+        /// The nodes are descendants of this process.
+        fn waits(&self, _: &Node) -> Option<Command> {
+            let ours = std::process::id().to_string();
+            Some(control::waits(Command::new(["echo", &ours])))
+        }
+        fn kill(&self, node: &Node) -> Command {
+            self.command("kill", &[&node.name])
+        }
+        fn start(&self, node: &Node) -> Command {
+            self.command("start", &[&node.name])
+        }
+        fn pause(&self, node: &Node) -> Command {
+            self.command("pause", &[&node.name])
+        }
+        fn resume(&self, node: &Node) -> Command {
+            self.command("resume", &[&node.name])
+        }
+        fn state(&self, node: &Node) -> Command {
+            self.command("state", &[&node.name])
+        }
+        fn ending(&self, node: &Node) -> Option<Command> {
+            Some(self.command("ending", &[&node.name]))
+        }
+        fn terminate(&self, node: &Node) -> Option<Command> {
+            Some(self.command("terminate", &[&node.name]))
+        }
+    };
+}
+
 /// Returns the node with the most votes. The result is empty if none of `nodes` has a vote. The closure `is` tells whether a
 /// given vote is for a given node.
 pub fn most_named<V>(nodes: &[Node], votes: &[V], is: impl Fn(&V, &Node) -> bool) -> Vec<Node> {

@@ -98,7 +98,7 @@ impl LabConfig {
     }
 
     /// Returns the nodes of the lab: n1 to nN.
-    pub fn members(&self) -> Vec<Node> {
+    pub(crate) fn members(&self) -> Vec<Node> {
         (1..=self.nodes)
             .map(|i| Node::new(node_name(i), address(i).to_string()))
             .collect()

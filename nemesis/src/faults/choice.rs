@@ -13,8 +13,15 @@ use crate::{
     plan::{Leaders, Skip, View},
 };
 
-/// Generates the methods `aim` and `places` of a fault that keeps its possible targets in the field `at`.
+/// Generates the methods `aim` and `places` of a fault that keeps its possible targets in the field `at`. For one whose default
+/// targets are those of a kill, `of processes` adds `wants_leader`.
 macro_rules! aims {
+    (of processes) => {
+        $crate::faults::choice::aims!();
+        fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
+            $crate::faults::process::wants_leader(&self.at, has_leader, seed)
+        }
+    };
     () => {
         fn aim(&mut self, at: &str) -> bool {
             self.at.push($crate::at::Aim::read(at));

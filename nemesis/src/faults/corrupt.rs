@@ -117,7 +117,7 @@ impl Fault for Corrupt {
             case.refuse("`age` must be at most one minute", "choose a shorter one");
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let mut rng = Pcg64::seed_from_u64(seed ^ 0x5901);
         let how = self.how.choose(&mut rng).copied().unwrap_or(Damage::Flip);
@@ -140,9 +140,6 @@ impl Fault for Corrupt {
             ));
         }
         Ok(Plan { probes, ..plan })
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }
 

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{choice, pressure, process};
+use super::{choice, pressure};
 use crate::{
     Case, Kind,
     at::{Aim, Place, one_or_many},
@@ -58,14 +58,11 @@ impl Fault for Cpu {
             );
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let load = json!({ "cpu": { "threads": self.threads, "nice": self.nice.unwrap_or(0) } });
         pressure::plan(Kind::Cpu, "CPU load on", &self.at, view, seed, |_| {
             Ok(load.clone())
         })
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

@@ -66,7 +66,7 @@ impl Fault for CrashLoop {
     fn check(&self, case: &mut Case<'_>) {
         case.processes(&self.at);
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let tenths = |time: Option<Time>, default: u64| {
@@ -99,8 +99,5 @@ impl Fault for CrashLoop {
         };
         let plan = process::each(Kind::CrashLoop, "crash loop", &self.at, view, seed, act)?;
         Ok(Plan { probes, ..plan })
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

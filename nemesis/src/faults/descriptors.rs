@@ -43,7 +43,7 @@ impl Fault for Descriptors {
         case.processes(&[]);
         case.pid_files();
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let spare = self.spare.unwrap_or(0);
@@ -61,8 +61,5 @@ impl Fault for Descriptors {
             },
         )
         .map(|plan| plan.alone_with(&[ExclusiveResource::OpenFiles]))
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

@@ -103,7 +103,7 @@ impl Fault for Disk {
             case.refuse("`delay` must be between 1 ms and 10 s", "leave it out");
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let (how, mut rng) = self.drawn(seed);
         let mut probes = Vec::new();
@@ -120,9 +120,6 @@ impl Fault for Disk {
         };
         let plan = process::each(Kind::Disk, how.words(), &self.at, among, seed, act)?;
         Ok(Plan { probes, ..plan })
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }
 

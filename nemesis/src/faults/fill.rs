@@ -97,7 +97,7 @@ impl Fault for Fill {
             );
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let data = view
@@ -129,8 +129,5 @@ impl Fault for Fill {
         };
         let plan = process::each(Kind::Fill, "fill the disk of", &self.at, view, seed, act)?;
         Ok(Plan { probes, ..plan })
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

@@ -71,7 +71,7 @@ impl Fault for Freeze {
             case.refuse(format!("{node}: {why}"), "use pause");
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         process::each(
@@ -105,8 +105,5 @@ impl Fault for Freeze {
             },
         )
         .map(|plan| plan.alone_with(&[ExclusiveResource::Threads]))
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

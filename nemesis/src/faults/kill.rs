@@ -47,13 +47,10 @@ impl Fault for Kill {
     fn check(&self, case: &mut Case<'_>) {
         case.processes(&self.at);
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let own = process::controlled(view)?.kill_words();
         let words = own.unwrap_or(ACTION.words);
         process::plan(&ProcessAction { words, ..ACTION }, &self.at, view, seed)
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

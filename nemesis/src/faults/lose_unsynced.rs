@@ -105,7 +105,7 @@ impl Fault for LoseUnsynced {
         case.root();
         case.fuse();
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let (survive, mut rng) = self.drawn(seed);
         let words = match survive {
@@ -125,9 +125,6 @@ impl Fault for LoseUnsynced {
         };
         let plan = process::each(Kind::LoseUnsynced, words, &self.at, view, seed, act)?;
         Ok(Plan { probes, ..plan })
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }
 

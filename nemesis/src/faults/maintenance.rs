@@ -100,12 +100,9 @@ impl Fault for Maintenance {
             );
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         Ok(self.with_chores(view, seed, view.nodes, false)?.0)
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }
 

@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{choice, pressure, process};
+use super::{choice, pressure};
 use crate::{
     Case, Kind,
     at::{Aim, Place, one_or_many},
@@ -44,7 +44,7 @@ impl Fault for Memory {
             case.refuse("`megabytes` is 0", "set it to 1 or more");
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let load = json!({ "memory": { "megabytes": self.megabytes.unwrap_or(1024) } });
         pressure::plan(
@@ -55,8 +55,5 @@ impl Fault for Memory {
             seed,
             |_| Ok(load.clone()),
         )
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

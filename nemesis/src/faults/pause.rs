@@ -47,11 +47,8 @@ impl Fault for Pause {
     fn check(&self, case: &mut Case<'_>) {
         case.processes(&self.at);
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         process::plan(&ACTION, &self.at, view, seed)
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

@@ -125,7 +125,7 @@ impl Fault for Power {
             }
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         process::each(Kind::Power, "power loss of", &self.at, view, seed, |node| {
@@ -155,9 +155,6 @@ impl Fault for Power {
                 },
             })
         })
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }
 

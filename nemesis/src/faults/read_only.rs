@@ -57,7 +57,7 @@ impl Fault for ReadOnly {
         case.data_files();
         case.root();
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let data = view
@@ -96,8 +96,5 @@ impl Fault for ReadOnly {
             act,
         )?;
         Ok(Plan { probes, ..plan })
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

@@ -47,7 +47,7 @@ impl Fault for Terminate {
             );
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let act = |node: &Node| {
@@ -65,8 +65,5 @@ impl Fault for Terminate {
         };
         let plan = process::each(Kind::Terminate, "SIGTERM", &self.at, view, seed, act)?;
         process::silent(plan, view)
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

@@ -83,7 +83,7 @@ impl Addresses {
     }
 
     /// Returns the addresses of a name.
-    pub fn of(&self, name: &str) -> &[IpAddr] {
+    pub(crate) fn of(&self, name: &str) -> &[IpAddr] {
         self.named.get(name).map_or(&[], Vec::as_slice)
     }
 

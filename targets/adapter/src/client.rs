@@ -141,7 +141,7 @@ impl AdapterTarget {
     }
 
     /// Opens a client for registers.
-    pub async fn open(&self, node: &Node) -> Result<AdapterClient, String> {
+    pub(crate) async fn open(&self, node: &Node) -> Result<AdapterClient, String> {
         self.open_for(node, workloads::Registers::NAME).await
     }
 

@@ -11,8 +11,7 @@ use std::{
 
 use control::{
     Administration, Chore, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse,
-    Layout, Membership, Node, Owners, Primaries, Processes, Remote, RemoteExt, Replicas, System,
-    Upgrades,
+    Layout, Membership, Node, Owners, Primaries, Remote, RemoteExt, Replicas, System, Upgrades,
 };
 use image::Image;
 use kit::Release;
@@ -102,11 +101,6 @@ impl Launched {
     pub fn in_space(mut self, name: &str) -> Self {
         name.clone_into(&mut self.space);
         self
-    }
-
-    /// Returns the program that starts a node.
-    pub fn program(&self) -> String {
-        self.program_of(&self.nodes[0])
     }
 
     /// Returns the program that starts this node.
@@ -457,9 +451,7 @@ exit 1
         self.file.owner.as_ref().map(|_| self as _)
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
+    control::capabilities!(processes);
 
     fn primaries(&self) -> Option<&dyn Primaries> {
         self.plans

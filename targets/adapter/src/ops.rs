@@ -69,7 +69,7 @@ pub(crate) type Functions = BTreeMap<&'static str, Request>;
 
 impl Ops {
     /// Returns the names of the workloads that the adapter serves.
-    pub fn workloads(&self) -> Vec<&'static str> {
+    pub(crate) fn workloads(&self) -> Vec<&'static str> {
         let is_there = |w: &&JsonWorkload| self.functions.contains_key(w.name);
         let there = json_workload::all().iter().filter(is_there);
         there.map(|w| w.name).collect()

@@ -317,7 +317,7 @@ impl StdioClient {
     }
 
     /// Returns the names of the workloads that the program serves.
-    pub fn workloads(&self) -> Vec<&'static str> {
+    pub(crate) fn workloads(&self) -> Vec<&'static str> {
         match self.version {
             Version::One => vec![REGISTER],
             Version::Two => {
@@ -329,11 +329,6 @@ impl StdioClient {
 
     fn serves(&self, workload: &str) -> bool {
         self.workloads().contains(&workload)
-    }
-
-    /// Returns the `ops` that the program named.
-    pub fn ops(&self) -> &[String] {
-        &self.ops
     }
 
     /// Returns the first few lines that the program printed and that are not part of the protocol.

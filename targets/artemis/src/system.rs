@@ -184,17 +184,7 @@ impl System for Artemis {
         PORT
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    fn primaries(&self) -> Option<&dyn Primaries> {
-        Some(self)
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
-    }
+    control::capabilities!(processes, primaries, data_files);
 
     /// Returns the log, and a file that says how the broker last ended. A restart buries the broker's last words in the log.
     fn log_files(&self, _: &Node) -> Vec<String> {

@@ -3,8 +3,8 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Processes,
-    RemoteExt as _, System, Upgrades,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Processes, RemoteExt as _, System,
+    Upgrades,
 };
 use kit::{Excuse, Excused, JavaServer, Login, Release, Server};
 
@@ -178,9 +178,7 @@ impl System for Cassandra {
         self.await_that(cluster, within, || self.healthy())
     }
 
-    fn administration(&self) -> Option<&dyn Administration> {
-        Some(self)
-    }
+    control::capabilities!(administration);
 
     fn excuses(&self) -> Vec<Excuse> {
         let why = "schism limits the heap to 384 MB, and tells Java to end when the heap is full";

@@ -75,7 +75,7 @@ impl ClientError {
 
 impl Client {
     /// Returns a client of the node that serves this loopback port. Opens no connection yet.
-    pub fn new(port: u16) -> Self {
+    pub(crate) fn new(port: u16) -> Self {
         Self {
             base: format!("http://127.0.0.1:{port}"),
             http: plain_http(),

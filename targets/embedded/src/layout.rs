@@ -66,7 +66,7 @@ pub enum Mode {
 
 impl Mode {
     /// Returns a name for runs in this mode. Modes with different promises have different names.
-    pub fn name(self) -> String {
+    pub(crate) fn name(self) -> String {
         match self {
             Self::Consensus { reads, delivery } => {
                 format!("consensus{}{}", unusual(reads), unusual(delivery))

@@ -327,9 +327,8 @@ impl System for Embedded {
         let position = self.layout.position(&node.name);
         self.layout.members[position.expect("a node of this cluster")].port
     }
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
+
+    control::capabilities!(processes, net);
     fn primaries(&self) -> Option<&dyn Primaries> {
         match self.layout.mode {
             Mode::Consensus { .. } | Mode::Single | Mode::Primary { .. } | Mode::Gossip => {
@@ -361,9 +360,6 @@ impl System for Embedded {
             _ => None,
         }
     }
-    fn net(&self) -> Option<&dyn Net> {
-        Some(self)
-    }
     /// Returns the means to change the nodes' clocks, but only in the modes whose answers depend on clocks.
     fn clocks(&self) -> Option<&dyn Clocks> {
         match self.layout.mode.needs_clocks() {
@@ -388,32 +384,7 @@ impl System for Embedded {
 }
 
 impl Processes for Embedded {
-    /// The nodes are descendants of this process.
-    fn waits(&self, _: &Node) -> Option<Command> {
-        let ours = std::process::id().to_string();
-        Some(control::waits(Command::new(["echo", &ours])))
-    }
-    fn kill(&self, node: &Node) -> Command {
-        self.command("kill", &[&node.name])
-    }
-    fn start(&self, node: &Node) -> Command {
-        self.command("start", &[&node.name])
-    }
-    fn pause(&self, node: &Node) -> Command {
-        self.command("pause", &[&node.name])
-    }
-    fn resume(&self, node: &Node) -> Command {
-        self.command("resume", &[&node.name])
-    }
-    fn state(&self, node: &Node) -> Command {
-        self.command("state", &[&node.name])
-    }
-    fn ending(&self, node: &Node) -> Option<Command> {
-        Some(self.command("ending", &[&node.name]))
-    }
-    fn terminate(&self, node: &Node) -> Option<Command> {
-        Some(self.command("terminate", &[&node.name]))
-    }
+    kit::local_processes!();
 }
 
 impl Primaries for Embedded {

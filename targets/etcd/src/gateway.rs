@@ -80,7 +80,11 @@ impl Gateway {
     }
 
     /// Begins a request with these messages. Returns the response stream, on which the member may send messages at any time.
-    pub async fn open(&self, path: &str, messages: &[Value]) -> Result<Messages, GatewayError> {
+    pub(crate) async fn open(
+        &self,
+        path: &str,
+        messages: &[Value],
+    ) -> Result<Messages, GatewayError> {
         let token = self.token().await.map_err(unsent)?;
         let connection = self
             .connect()

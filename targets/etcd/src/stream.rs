@@ -58,7 +58,7 @@ impl Messages {
     }
 
     /// Waits for the next message. The caller may cancel the wait by dropping the future, without losing a message.
-    pub async fn next(&mut self) -> Result<Value, GatewayError> {
+    pub(crate) async fn next(&mut self) -> Result<Value, GatewayError> {
         poll_fn(|context| self.poll_next(context)).await
     }
 

@@ -8,8 +8,8 @@ use std::{
 };
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Excused,
-    Membership, Node, Primaries, Processes, Remote, RemoteExt, Replicas, System, Upgrades,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Excused, Node, Primaries, Remote,
+    RemoteExt, System, Upgrades,
 };
 use kit::Release;
 use serde_json::{Value, json};
@@ -288,29 +288,14 @@ impl System for Etcd {
         CLIENT_PORT
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    fn primaries(&self) -> Option<&dyn Primaries> {
-        Some(self)
-    }
-
-    fn administration(&self) -> Option<&dyn Administration> {
-        Some(self)
-    }
-
-    fn membership(&self) -> Option<&dyn Membership> {
-        Some(self)
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
-    }
-
-    fn replicas(&self) -> Option<&dyn Replicas> {
-        Some(self)
-    }
+    control::capabilities!(
+        processes,
+        primaries,
+        administration,
+        membership,
+        data_files,
+        replicas
+    );
 
     fn catalogues(&self, _: &Cluster) -> Option<Result<Vec<control::Digest>, Error>> {
         let each = self.nodes.iter().filter_map(crate::catalogue::of);

@@ -171,9 +171,7 @@ impl System for Ethereum {
         awaited
     }
 
-    fn replicas(&self) -> Option<&dyn Replicas> {
-        Some(self)
-    }
+    control::capabilities!(replicas);
 
     fn leads(&self) -> Vec<String> {
         // A node has computed another result for a block than the node that sealed it, or cannot go on.

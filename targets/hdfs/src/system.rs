@@ -203,21 +203,7 @@ impl System for Hdfs {
         }
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    fn primaries(&self) -> Option<&dyn Primaries> {
-        Some(self)
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
-    }
-
-    fn replicas(&self) -> Option<&dyn Replicas> {
-        Some(self)
-    }
+    control::capabilities!(processes, primaries, data_files, replicas);
 
     fn excuses(&self) -> Vec<Excuse> {
         let full = Excuse::new(

@@ -10,8 +10,8 @@ use std::{
 };
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Layout, Membership, Node,
-    Primaries, Processes, RemoteExt as _, System, Upgrades,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Layout, Node, Primaries, Processes,
+    RemoteExt as _, System, Upgrades,
 };
 use kit::{Digest, Excuse, Excused, JavaServer, Login, Release, Replicas, Server};
 
@@ -211,17 +211,7 @@ impl System for Kafka {
         }
     }
 
-    fn replicas(&self) -> Option<&dyn Replicas> {
-        Some(self)
-    }
-
-    fn administration(&self) -> Option<&dyn Administration> {
-        Some(self)
-    }
-
-    fn membership(&self) -> Option<&dyn Membership> {
-        Some(self)
-    }
+    control::capabilities!(replicas, administration, membership);
 
     fn excuses(&self) -> Vec<Excuse> {
         vec![

@@ -407,9 +407,7 @@ impl System for Mariadb {
         kit::check_health("MariaDB", LOG, within, healthy, || self.revive(cluster))
     }
 
-    fn administration(&self) -> Option<&dyn Administration> {
-        Some(self)
-    }
+    control::capabilities!(administration);
 
     fn replicas(&self) -> Option<&dyn Replicas> {
         self.copies.several()

@@ -10,8 +10,8 @@ use std::{
 };
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Layout, Membership, Node,
-    Owners, Password, Primaries, Processes, RemoteExt, System, Upgrades,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Layout, Node, Owners, Password, Primaries,
+    Processes, RemoteExt, System, Upgrades,
 };
 use kit::{Digest, Login, Release, Replicas, Server, Tls};
 use mongodb::bson::doc;
@@ -200,13 +200,14 @@ impl System for Mongodb {
         vec![LOG.to_owned()]
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    fn primaries(&self) -> Option<&dyn Primaries> {
-        Some(self)
-    }
+    control::capabilities!(
+        processes,
+        primaries,
+        data_files,
+        administration,
+        membership,
+        replicas
+    );
 
     fn layout(&self) -> Layout {
         match self.is_sharded {
@@ -217,22 +218,6 @@ impl System for Mongodb {
 
     fn owners(&self) -> Option<&dyn Owners> {
         self.is_sharded.then_some(self as _)
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
-    }
-
-    fn administration(&self) -> Option<&dyn Administration> {
-        Some(self)
-    }
-
-    fn membership(&self) -> Option<&dyn Membership> {
-        Some(self)
-    }
-
-    fn replicas(&self) -> Option<&dyn Replicas> {
-        Some(self)
     }
 }
 

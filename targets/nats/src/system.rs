@@ -9,8 +9,8 @@ use std::{
 };
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Illness,
-    Membership, Node, Password, Primaries, Processes, RemoteExt, Replicas, System, Upgrades,
+    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Illness, Membership, Node,
+    Password, Primaries, Processes, RemoteExt, Replicas, System, Upgrades,
 };
 use kit::{Login, Release, Server, Tls, Unhealthy};
 
@@ -235,21 +235,7 @@ impl System for Nats {
         PORT
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    fn primaries(&self) -> Option<&dyn Primaries> {
-        Some(self)
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
-    }
-
-    fn administration(&self) -> Option<&dyn Administration> {
-        Some(self)
-    }
+    control::capabilities!(processes, primaries, data_files, administration);
 
     fn membership(&self) -> Option<&dyn Membership> {
         // A stream with fewer replicas has no quorum without the server that leaves.

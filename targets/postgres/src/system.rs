@@ -7,8 +7,8 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Illness, Node, Password,
-    Primaries, Processes, RemoteExt, Replicas, System, Upgrades,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Illness, Node, Password, Primaries,
+    Processes, RemoteExt, Replicas, System, Upgrades,
 };
 use kit::{Login, Release, Server, Tls};
 use parking_lot::Mutex;
@@ -278,24 +278,10 @@ impl System for Postgres {
         PORT
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    fn primaries(&self) -> Option<&dyn Primaries> {
-        Some(self)
-    }
-
-    fn administration(&self) -> Option<&dyn Administration> {
-        Some(self)
-    }
+    control::capabilities!(processes, primaries, administration, data_files);
 
     fn catalogues(&self, _: &Cluster) -> Option<Result<Vec<control::Digest>, Error>> {
         Some(Ok(self.copies.catalogues()))
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {

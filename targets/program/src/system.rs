@@ -252,12 +252,8 @@ impl System for Program {
     fn client_port(&self, _: &Node) -> u16 {
         0
     }
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-    fn net(&self) -> Option<&dyn Net> {
-        Some(self)
-    }
+
+    control::capabilities!(processes, net);
     fn log_files(&self, node: &Node) -> Vec<String> {
         let mut all = vec![node_dir(&self.dir, &node.name).join(STDERR)];
         if *node == self.nodes[0] {
@@ -276,32 +272,7 @@ impl System for Program {
 }
 
 impl Processes for Program {
-    /// The nodes are descendants of this process.
-    fn waits(&self, _: &Node) -> Option<Command> {
-        let ours = std::process::id().to_string();
-        Some(control::waits(Command::new(["echo", &ours])))
-    }
-    fn kill(&self, node: &Node) -> Command {
-        self.command("kill", &[&node.name])
-    }
-    fn start(&self, node: &Node) -> Command {
-        self.command("start", &[&node.name])
-    }
-    fn pause(&self, node: &Node) -> Command {
-        self.command("pause", &[&node.name])
-    }
-    fn resume(&self, node: &Node) -> Command {
-        self.command("resume", &[&node.name])
-    }
-    fn state(&self, node: &Node) -> Command {
-        self.command("state", &[&node.name])
-    }
-    fn ending(&self, node: &Node) -> Option<Command> {
-        Some(self.command("ending", &[&node.name]))
-    }
-    fn terminate(&self, node: &Node) -> Option<Command> {
-        Some(self.command("terminate", &[&node.name]))
-    }
+    kit::local_processes!();
 }
 
 impl Net for Program {

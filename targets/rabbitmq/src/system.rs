@@ -3,8 +3,8 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse,
-    Membership, Node, Password, Primaries, Processes, RemoteExt as _, Replicas, System, Upgrades,
+    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Membership, Node,
+    Password, Primaries, Processes, RemoteExt as _, Replicas, System, Upgrades,
 };
 use kit::{Login, Release, Server, Tls, Unhealthy};
 
@@ -223,21 +223,7 @@ impl System for Rabbitmq {
         vec![LOG.to_owned()]
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    fn primaries(&self) -> Option<&dyn Primaries> {
-        Some(self)
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
-    }
-
-    fn administration(&self) -> Option<&dyn Administration> {
-        Some(self)
-    }
+    control::capabilities!(processes, primaries, data_files, administration);
 
     /// A classic queue would lose its messages with its node.
     fn membership(&self) -> Option<&dyn Membership> {

@@ -9,9 +9,8 @@ use std::{
 };
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Illness, Layout,
-    Membership, Node, Owners, Password, Primaries, Processes, RemoteExt, Replicas, System,
-    Upgrades,
+    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Illness, Layout, Membership, Node,
+    Owners, Password, Primaries, Processes, RemoteExt, Replicas, System, Upgrades,
 };
 use kit::{Complaint, Login, Release, Server, Tls};
 
@@ -314,21 +313,7 @@ impl System for Redis {
         vec![LOG.to_owned()]
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    fn primaries(&self) -> Option<&dyn Primaries> {
-        Some(self)
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
-    }
-
-    fn administration(&self) -> Option<&dyn Administration> {
-        Some(self)
-    }
+    control::capabilities!(processes, primaries, data_files, administration);
 
     /// Only a server whose data another one has can leave.
     fn membership(&self) -> Option<&dyn Membership> {

@@ -3,8 +3,8 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Excused,
-    Membership, Node, Primaries, Processes, RemoteExt as _, Replicas, System, Upgrades,
+    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Excused, Membership, Node,
+    Primaries, Processes, RemoteExt as _, Replicas, System, Upgrades,
 };
 use kit::{Release, Server, Unhealthy, caveat::POWER_FAILURES};
 
@@ -160,9 +160,7 @@ impl System for Zookeeper {
         Some(Ok(catalogue::all(&self.access, &self.nodes)))
     }
 
-    fn administration(&self) -> Option<&dyn Administration> {
-        Some(self)
-    }
+    control::capabilities!(administration);
 
     fn membership(&self) -> Option<&dyn Membership> {
         self.reconfigures().then_some(self)

@@ -1,15 +1,8 @@
 //! Reaches a node of a lab through its resident.
 
-use std::{
-    any::Any,
-    io,
-    net::{TcpListener, TcpStream},
-    path::Path,
-    sync::Arc,
-    time::Duration,
-};
+use std::{any::Any, io, net::TcpListener, path::Path, sync::Arc, time::Duration};
 
-use control::{Command, Error, Node, Output, Remote, RemoteExt as _, System};
+use control::{Command, Error, Node, Output, Remote, RemoteExt as _};
 use parking_lot::Mutex;
 use rustix::net::sockopt::{Timeout, set_socket_timeout};
 
@@ -45,20 +38,6 @@ fn call(usual: &dyn Remote, home: &str) -> io::Result<Arc<Line>> {
 }
 
 impl Resident {
-    /// Takes the connection that `schism node resident ADDRESS` has opened.
-    pub fn new(
-        stream: TcpStream,
-        usual: Arc<dyn Remote>,
-        _system: Arc<dyn System>,
-    ) -> io::Result<Self> {
-        Ok(Self {
-            usual,
-            line: Mutex::new(Line::new(stream)?),
-            home: None,
-            is_hasty: true,
-        })
-    }
-
     /// Starts the resident of a node, now and after each boot. It connects to the address `home`. If it `is_hasty`, the start of a
     /// daemon succeeds without a look at whether that ends at once.
     pub fn start(usual: Arc<dyn Remote>, home: &str, is_hasty: bool) -> io::Result<Self> {

@@ -213,7 +213,7 @@ pub fn in_mounted(path: &Path, text: &str) -> Vec<String> {
 }
 
 /// Returns the values of the variables to which a text refers.
-pub fn referred_to(text: &str) -> impl Iterator<Item = String> {
+pub(crate) fn referred_to(text: &str) -> impl Iterator<Item = String> {
     let references = REFERENCE.captures_iter(text);
     let values = references.filter_map(|it| std::env::var(&it[1]).ok());
     // A variable may hold a whole header, of which a server quotes only the token.
@@ -221,7 +221,7 @@ pub fn referred_to(text: &str) -> impl Iterator<Item = String> {
 }
 
 /// Returns the secrets among these environment variables. Programs that schism starts inherit the variables, and may print them.
-pub fn in_variables(all: impl Iterator<Item = (String, String)>) -> Vec<String> {
+pub(crate) fn in_variables(all: impl Iterator<Item = (String, String)>) -> Vec<String> {
     let mut found = Vec::new();
     for (name, value) in all {
         found.extend(LOGIN.captures_iter(&value).map(|it| it[1].to_owned()));

@@ -173,7 +173,7 @@ impl Fault for WrongClock {
         }
     }
 
-    choice::aims!();
+    choice::aims!(of processes);
 
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let mut rng = Pcg64::seed_from_u64(seed);
@@ -216,10 +216,6 @@ impl Fault for WrongClock {
             false => &[ExclusiveResource::Clock],
         };
         Ok(plan.alone_with(sole))
-    }
-
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }
 

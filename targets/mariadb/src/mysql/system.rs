@@ -246,21 +246,7 @@ impl System for Mysql {
         PORT
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    fn primaries(&self) -> Option<&dyn Primaries> {
-        Some(self)
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
-    }
-
-    fn administration(&self) -> Option<&dyn Administration> {
-        Some(self)
-    }
+    control::capabilities!(processes, primaries, data_files, administration);
 
     fn replicas(&self) -> Option<&dyn Replicas> {
         self.copies.several()

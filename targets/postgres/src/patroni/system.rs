@@ -239,17 +239,7 @@ impl System for Patroni {
         }
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    fn primaries(&self) -> Option<&dyn Primaries> {
-        Some(self)
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
-    }
+    control::capabilities!(processes, primaries, data_files);
 
     fn replicas(&self) -> Option<&dyn Replicas> {
         self.copies.several()

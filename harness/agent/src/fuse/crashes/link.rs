@@ -2,7 +2,6 @@
 
 use std::{
     io,
-    net::TcpStream,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -110,11 +109,6 @@ pub(crate) enum Order {
 pub struct Link(Arc<Line>);
 
 impl Link {
-    /// Takes the connection that `schism node resident ADDRESS` has opened.
-    pub fn new(stream: TcpStream, server: Server) -> io::Result<Self> {
-        Self(Line::new(stream)?).serving(server)
-    }
-
     /// Shares the connection of a [`Resident`].
     pub fn through(remote: &dyn Remote, server: Server) -> io::Result<Self> {
         let resident = remote.as_any().and_then(|it| it.downcast_ref());
