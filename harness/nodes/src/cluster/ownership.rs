@@ -16,7 +16,7 @@ use store::recorded::logs;
 /// What a user can do about a server of somebody else.
 const INSTEAD: &str = "stop it, or test it as it is: with `cluster.supervised` (calls and faults), or with --at (calls only)";
 /// How long a server has to accept a connection, and how long the connection must stay open.
-const GLANCE: Duration = Duration::from_millis(500);
+const CONNECT_TIME: Duration = Duration::from_millis(500);
 
 /// Returns whether schism is to start servers on nodes that exist without the run, and so may have servers already.
 pub fn is_in_question(config: &Config) -> bool {
@@ -115,8 +115,8 @@ fn refuse(taken: &[String], outcome: &str) -> Result<(), Failure> {
 /// Returns whether a server is behind a port. A tunnel to nowhere accepts a connection too, but closes it at once.
 fn answers(node: &Node, port: u16) -> bool {
     let is_open = |to| {
-        let stream = TcpStream::connect_timeout(&to, GLANCE).ok()?;
-        stream.set_read_timeout(Some(GLANCE)).ok()?;
+        let stream = TcpStream::connect_timeout(&to, CONNECT_TIME).ok()?;
+        stream.set_read_timeout(Some(CONNECT_TIME)).ok()?;
         Some(match stream.peek(&mut [0]) {
             Ok(bytes) => bytes > 0,
             Err(error) => error.kind() == ErrorKind::WouldBlock,

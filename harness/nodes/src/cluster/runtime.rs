@@ -77,7 +77,7 @@ pub struct RunningSystem {
     /// The nodes that serve clients.
     pub members: Vec<Node>,
     /// That which runs the servers.
-    pub housing: Arc<dyn Runtime>,
+    pub runtime: Arc<dyn Runtime>,
     /// The roles of its adapter, if that has any.
     pub roles: Option<adapter::Contained>,
     /// Whether another node can take the leader's place.
@@ -89,7 +89,7 @@ impl RunningSystem {
     pub fn new(
         system: &Arc<dyn System>,
         cluster: &Cluster,
-        housing: Arc<dyn Runtime>,
+        runtime: Arc<dyn Runtime>,
         roles: Option<adapter::Contained>,
     ) -> Self {
         Self {
@@ -97,7 +97,7 @@ impl RunningSystem {
             system: Arc::clone(system),
             each: Vec::new(),
             members: cluster.members().to_vec(),
-            housing,
+            runtime,
             roles,
         }
     }
@@ -108,16 +108,16 @@ impl System for RunningSystem {
         self.system.name()
     }
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        match (self.system.version(cluster), self.housing.images()) {
+        match (self.system.version(cluster), self.runtime.images()) {
             (Ok(version), Some(images)) => Ok(format!("{version} {images}")),
             (version, images) => images.map_or(version, Ok),
         }
     }
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
-        self.housing.prepare(cluster)
+        self.runtime.prepare(cluster)
     }
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
-        self.housing.start(cluster)?;
+        self.runtime.start(cluster)?;
         self.system.start(cluster)
     }
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
@@ -135,13 +135,13 @@ impl System for RunningSystem {
         self.system.recovers_within()
     }
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
-        match self.housing.is_ours() {
-            true => self.housing.leave(cluster),
-            false => self.system.stop(cluster).and(self.housing.leave(cluster)),
+        match self.runtime.is_ours() {
+            true => self.runtime.leave(cluster),
+            false => self.system.stop(cluster).and(self.runtime.leave(cluster)),
         }
     }
     fn data_files(&self) -> Option<&dyn DataFiles> {
-        self.housing.data_files()
+        self.runtime.data_files()
     }
     fn client_port(&self, node: &Node) -> u16 {
         match self.members.iter().any(|it| it.name == node.name) {
@@ -150,10 +150,10 @@ impl System for RunningSystem {
         }
     }
     fn processes(&self) -> Option<&dyn Processes> {
-        Some(self.housing.processes())
+        Some(self.runtime.processes())
     }
     fn net(&self) -> Option<&dyn Net> {
-        self.housing.net()
+        self.runtime.net()
     }
     fn primaries(&self) -> Option<&dyn Primaries> {
         match &self.roles {
@@ -168,18 +168,18 @@ impl System for RunningSystem {
         }
     }
     fn excuses(&self) -> Vec<Excuse> {
-        [self.system.excuses(), self.housing.excuses()].concat()
+        [self.system.excuses(), self.runtime.excuses()].concat()
     }
     fn leads(&self) -> Vec<String> {
         self.system.leads()
     }
     fn log_files(&self, node: &Node) -> Vec<String> {
-        Vec::from_iter(self.housing.log(node).map(|(file, _)| file))
+        Vec::from_iter(self.runtime.log(node).map(|(file, _)| file))
     }
     fn renew_logs(&self, node: &Node) -> Option<Command> {
-        self.housing.log(node)?.1
+        self.runtime.log(node)?.1
     }
     fn is_supervised(&self) -> bool {
-        self.housing.is_supervisor()
+        self.runtime.is_supervisor()
     }
 }

@@ -64,7 +64,7 @@ pub struct Started {
 
 impl Nodes {
     /// Returns the container engine or the Kubernetes cluster, through which faults act.
-    pub fn housing(&self) -> Arc<dyn Runtime> {
+    pub fn runtime(&self) -> Arc<dyn Runtime> {
         match &self.pods {
             Some(pods) => Arc::clone(pods) as _,
             None => Arc::new(Engines {

@@ -14,7 +14,7 @@ use sha2::{Digest as _, Sha256};
 use super::{compose::Compose, compose_files::ComposeFiles};
 
 /// The time within which all containers must start or stop, and that for building images.
-const PATIENCE: Duration = Duration::from_secs(180);
+const COMPOSE_TIMEOUT: Duration = Duration::from_secs(180);
 const BUILDING: Duration = Duration::from_secs(1800);
 
 /// Returns the name of the project for these files. It is the same in each run, so that a run finds what a killed one has left.
@@ -170,12 +170,12 @@ impl OwnProject {
     }
 
     pub(super) fn up(&self) -> Result<(), Failure> {
-        self.run(&["up", "-d", "--no-build"], PATIENCE)
+        self.run(&["up", "-d", "--no-build"], COMPOSE_TIMEOUT)
     }
 
     /// Removes the containers, the networks and the volumes. Compose keeps external ones.
     pub(super) fn down(&self) -> Result<(), Failure> {
-        self.run(&["down", "--volumes", "--remove-orphans"], PATIENCE)
+        self.run(&["down", "--volumes", "--remove-orphans"], COMPOSE_TIMEOUT)
     }
 }
 

@@ -69,7 +69,7 @@ pub(super) fn contained(
         config,
         (cluster, access, roles),
         at,
-        found.housing(),
+        found.runtime(),
         own,
     )?;
     provisioned.held._containers = Some(found.held);

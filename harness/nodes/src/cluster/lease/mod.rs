@@ -23,9 +23,9 @@ const TAKEN: i32 = 75;
 /// The longest time between two heartbeats.
 const BEAT: Duration = Duration::from_secs(2);
 /// The time between two looks at the heartbeat of another.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The longest wait for a silent holder's lease to expire.
-const PATIENCE: Duration = Duration::from_secs(90);
+const EXPIRY_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// A process that holds a lease.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -126,8 +126,8 @@ impl Lease {
             let look = || Ok::<_, control::Error>(Seen::read(&remote.run(&look)?.text()));
             let (began, first) = (Instant::now(), look()?);
             let mut is_free = first.is_free(&first, &us);
-            while is_free.is_none() && began.elapsed() < PATIENCE {
-                std::thread::sleep(LOOK);
+            while is_free.is_none() && began.elapsed() < EXPIRY_TIMEOUT {
+                std::thread::sleep(POLL_INTERVAL);
                 is_free = look()?.is_free(&first, &us);
             }
             Ok((is_free == Some(true), first))
@@ -156,7 +156,7 @@ impl Lease {
 
     /// Lets the hosts undo what a dead run has left, without waiting for its timers.
     pub fn expire_timers(&self) -> Result<(), control::Error> {
-        self.on_all(&call("expire", &self.record, "").deadline(PATIENCE))
+        self.on_all(&call("expire", &self.record, "").deadline(EXPIRY_TIMEOUT))
     }
 
     /// Notes the run whose timers the next holder may find.

@@ -2,13 +2,13 @@
 //! to run.
 
 mod groups;
-mod housing;
 mod keys;
 mod login;
 mod mounts;
 mod network;
 mod roles;
 mod roll_call;
+mod runtime;
 mod service;
 #[cfg(test)]
 mod tests;

@@ -9,8 +9,8 @@ use process::signals::Signals;
 
 use super::{
     Part, Project, Role,
-    housing::{Composed, Placed},
     roles::has_word,
+    runtime::{Composed, Placed},
 };
 use crate::{
     cluster::runtime::Runtime as _,

@@ -12,19 +12,19 @@ use process::signals::Signals;
 
 use super::{
     Role,
-    housing::{Composed, LOG, Placed},
+    runtime::{Composed, LOG, Placed},
     service::{Condition, HealthCheck},
 };
 
 /// The time that a container has to serve or to succeed, unless its health check allows more.
-const PATIENCE: Duration = Duration::from_secs(90);
+const START_TIMEOUT: Duration = Duration::from_secs(90);
 /// The longest wait for what an engine would not wait for at all.
 const GRACE: Duration = Duration::from_secs(30);
 const BEAT: Duration = Duration::from_millis(150);
 /// The pause before a health check or a container is tried again.
-const AGAIN: Duration = Duration::from_secs(1);
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Prints `listens` if a process other than sshd does, or else `idle` if one only keeps the container alive.
-const LOOK: &str = r#"
+const LISTENS_SCRIPT: &str = r#"
 if grep -hs ' 0A ' /proc/net/tcp /proc/net/tcp6 | grep -qv ':0016 '; then echo listens
 else for it in /proc/[0-9]*/cmdline; do tr '\0' ' ' <"$it"; echo; done 2>/dev/null | grep -Eq '^[a-z/]*(tail -[fF]|sleep (inf|[0-9]{4}))' && echo idle; true; fi
 "#;
@@ -207,9 +207,9 @@ impl Up<'_> {
             own.part.health_check(),
             self.project.daemon(&own.node),
         );
-        let patience = check
-            .as_ref()
-            .map_or(PATIENCE, |it| it.patience.clamp(PATIENCE, PATIENCE * 4));
+        let patience = check.as_ref().map_or(START_TIMEOUT, |it| {
+            it.patience.clamp(START_TIMEOUT, START_TIMEOUT * 4)
+        });
         let (remote, until) = (self.project.remote(own), Instant::now() + patience);
         loop {
             let is_late = self.listening.get().is_some();
@@ -242,7 +242,7 @@ impl Up<'_> {
             if !has_completed && (!is_retried || status == "125" || Instant::now() > until) {
                 return Err(self.failed(own, &format!("has ended with the status {status}")));
             }
-            if has_completed || !self.rests(AGAIN) {
+            if has_completed || !self.rests(RETRY_PAUSE) {
                 return Ok(());
             }
         }
@@ -263,14 +263,14 @@ impl Up<'_> {
                 let address =
                     format!("{}:{}", own.node.address, own.part.port).parse::<SocketAddr>();
                 seen.listens = seen.listens
-                    || address.is_ok_and(|it| TcpStream::connect_timeout(&it, AGAIN).is_ok());
+                    || address.is_ok_and(|it| TcpStream::connect_timeout(&it, RETRY_PAUSE).is_ok());
             }
             if !seen.listens
                 && (role != Role::Member
                     || self.project.is_roll_call && began.elapsed() > GRACE / 6)
             {
                 let said = remote
-                    .run(&Command::script(LOOK, [""; 0]).root().idempotent())?
+                    .run(&Command::script(LISTENS_SCRIPT, [""; 0]).root().idempotent())?
                     .text();
                 (seen.listens, seen.is_done) = (said == "listens", said == "idle");
             }
@@ -298,7 +298,7 @@ impl Up<'_> {
                 }
                 due = (is_needed
                     || !(said.success() && since.is_some() || is_missing || is_overdue))
-                    .then(|| Instant::now() + AGAIN);
+                    .then(|| Instant::now() + RETRY_PAUSE);
             }
             let is_ready = match role {
                 Role::Member => seen.listens,
@@ -336,7 +336,7 @@ impl Up<'_> {
             {
                 self.listening.get_or_init(Instant::now);
             }
-            if !self.rests((began.elapsed() / 8).clamp(BEAT, AGAIN)) {
+            if !self.rests((began.elapsed() / 8).clamp(BEAT, RETRY_PAUSE)) {
                 return Ok(true);
             }
         }

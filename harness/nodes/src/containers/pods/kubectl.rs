@@ -11,9 +11,9 @@ use reports::escape::inert;
 use crate::containers::machine::Machine;
 
 /// The timeout of one call.
-const PATIENCE: Duration = Duration::from_secs(20);
+const CALL_TIMEOUT: Duration = Duration::from_secs(20);
 /// The largest number of characters of `kubectl`'s output that an error message quotes.
-const ANSWER: usize = 500;
+const QUOTED_CHARS: usize = 500;
 
 /// The command line of `kubectl`, with a context and a namespace.
 #[derive(Debug, Clone)]
@@ -65,7 +65,7 @@ impl Kubectl {
     pub(super) fn command<S: Into<String>>(&self, words: impl IntoIterator<Item = S>) -> Command {
         let words = words.into_iter().map(Into::into);
         let command = Command::new(self.words.iter().cloned().chain(words));
-        command.idempotent().deadline(PATIENCE)
+        command.idempotent().deadline(CALL_TIMEOUT)
     }
 
     /// Runs `kubectl` and returns its output. A non-zero exit status is not an error.
@@ -96,7 +96,7 @@ impl Kubectl {
 pub(super) fn told(said: &Output) -> String {
     match said.complaint() {
         nothing if nothing.is_empty() => format!("exit status {}", said.status),
-        complaint => inert(&complaint, ANSWER),
+        complaint => inert(&complaint, QUOTED_CHARS),
     }
 }
 

@@ -4,13 +4,13 @@
 //! Kubernetes recreates a deleted pod, with another address and sometimes with another name. So the address and the name are not
 //! fixed for the run. They are looked up whenever a command is sent to a pod.
 
-mod housing;
 mod known;
 mod kubectl;
 mod listing;
 mod refusals;
 mod relay;
 mod remote;
+mod runtime;
 
 use std::{
     net::{SocketAddr, TcpStream},
@@ -25,7 +25,7 @@ use nemesis::Kind;
 use output::ui::Ui;
 use tempfile::TempDir;
 
-pub(crate) use self::housing::Pods;
+pub(crate) use self::runtime::Pods;
 use self::{
     known::Known,
     kubectl::Kubectl,
@@ -154,7 +154,7 @@ pub fn find(
         watched: part.is_watched(),
         visible: has(Kind::Pause) && pods.iter().all(Pod::shares_processes),
         began: Instant::now(),
-        shared: housing::shared(&kubectl, &spec.selector, &part.name, tools.as_ref(), &place),
+        shared: runtime::shared(&kubectl, &spec.selector, &part.name, tools.as_ref(), &place),
         equipped: tools.is_some(),
         part: part.name,
         kubectl,

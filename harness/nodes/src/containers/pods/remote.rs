@@ -6,7 +6,7 @@ use control::{
     Command, Container, Error, Local, Node, Output, Processes as _, Remote, RemoteExt as _,
 };
 
-use super::housing::Pods;
+use super::runtime::Pods;
 
 /// A pod as a node.
 pub(super) struct Pod {

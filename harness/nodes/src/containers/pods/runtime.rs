@@ -29,7 +29,7 @@ const ENDING: &str = include_str!("scripts/ending.sh");
 /// The name of the container that schism adds to a pod. The scripts use this name, too.
 const ADDED: &str = "schism";
 /// The timeout of a command that may wait for a new pod.
-const PATIENCE: Duration = Duration::from_secs(110);
+const NEW_POD_TIMEOUT: Duration = Duration::from_secs(110);
 
 /// The pods of a run.
 pub struct Pods {
@@ -135,7 +135,7 @@ impl Pods {
         let words = shared.chain([node.name.as_str()]).chain(words);
         Command::script(&format!("{FUNCTIONS}{script}"), words)
             .idempotent()
-            .deadline(PATIENCE)
+            .deadline(NEW_POD_TIMEOUT)
     }
 
     /// Returns a `kubectl` output format with the facts about the last end of a pod's system, for `ending.sh`.
