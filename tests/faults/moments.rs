@@ -3,7 +3,10 @@
 use history::fault::{FaultEvent, FaultSpan};
 use nemesis::Coverage;
 
-use crate::{faults::root, support::Shell};
+use crate::{
+    faults::{health::write_adapter, root},
+    support::Shell,
+};
 
 const SCRIPT: &str = r#"
 target: etcd
@@ -66,4 +69,17 @@ fn faults_strike_etcd_at_moments_and_a_moment_that_never_comes_is_no_pass() {
             .any(|episode| !episode.moments.is_empty()),
         "{coverage:#?}"
     );
+}
+
+#[test]
+#[ignore = "needs root, sshd, nft, /dev/fuse and python3"]
+fn a_search_finds_a_loss_that_needs_a_second_kill_during_the_start() {
+    let _alone = root::alone(&["/usr/bin/python3"]);
+    let shell = Shell::new();
+    write_adapter(&shell, "rewrites-at-start");
+    let search = "run flawed.yaml --lab 1 --time 3m --rate 50/s --faults kill --schedule search --fail-fast";
+    shell
+        .judged(&Vec::from_iter(search.split(' ')))
+        .code(1)
+        .says("first-write journal while starting");
 }

@@ -50,6 +50,9 @@ if flaw == "syncs-and-repairs":
         file.truncate(file.read().partition(b"\0")[0].rfind(b"\n") + 1)
         os.fsync(file.fileno())
 values = dict(json.loads(line) for line in journal.read_text().splitlines())
+if flaw == "rewrites-at-start":
+    # A kill between the truncation and the write loses everything.
+    journal.write_text(journal.read_text())
 # The node's memory outlives a power failure of its disk alone.
 acknowledged = pathlib.Path("/run/acknowledged")
 counts = flaw in ("counts", "syncs-unless-fuse")
