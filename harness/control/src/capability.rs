@@ -358,10 +358,31 @@ pub trait DataFiles: Send + Sync {
     }
 }
 
+/// Generates these methods of `impl System`, for a system that implements their capabilities itself: `capabilities!(processes, primaries)`.
+#[macro_export]
+macro_rules! capabilities {
+    ($($method:ident),+) => {$(
+        fn $method(&self) -> Option<&$crate::capabilities!(@trait $method)> {
+            Some(self)
+        }
+    )+};
+    (@trait administration) => { dyn $crate::Administration };
+    (@trait data_files) => { dyn $crate::DataFiles };
+    (@trait membership) => { dyn $crate::Membership };
+    (@trait net) => { dyn $crate::Net };
+    (@trait primaries) => { dyn $crate::Primaries };
+    (@trait processes) => { dyn $crate::Processes };
+    (@trait replicas) => { dyn $crate::Replicas };
+}
+
 /// The capability to tell which node leads.
 pub trait Primaries: Send + Sync {
     /// Returns the nodes that say that they lead now. The list is empty if there are none.
     fn primaries(&self, cluster: &Cluster) -> Result<Vec<Node>, Error>;
+    /// Returns whether another node can take the leader's place, if the servers run in containers or under a supervisor, in these groups.
+    fn fails_over(&self, _layout: &crate::Layout) -> bool {
+        true
+    }
 }
 
 /// The capability to do the tasks of an operator while the system serves.

@@ -1,7 +1,10 @@
-//! What all schedules with a live cluster share: its clients, the injector of faults, the watch on its nodes, and the reasons to end early.
+//! What all schedules with a live cluster share: its clients, the injector of faults, the monitor of its nodes, and the reasons to end early.
 
 use std::{
-    sync::{Arc, OnceLock, atomic::AtomicBool},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -47,7 +50,7 @@ pub(super) struct RunContext {
     pub(super) counters: Counters,
     /// Those of each workload.
     pub(super) all_counters: Vec<Counters>,
-    /// While this is on, the further workloads begin no call.
+    /// While this is on, the workloads that no story steers begin no call.
     pub(super) further_rest: Arc<AtomicBool>,
     pub(super) sifted: WindowedResult,
     /// The time that the system may take to recover.
@@ -58,7 +61,7 @@ pub(super) struct RunContext {
     /// the start, or if the schedule has broken a node.
     pub(super) enough: StopToken,
     /// Why the faults stopped before their time, although the clients went on.
-    pub(super) mishap: OnceLock<String>,
+    pub(super) injection_error: OnceLock<String>,
     /// What has become of the written steps. The schedule sets it.
     pub(super) progress: OnceLock<Progress>,
     service: Service,
@@ -76,7 +79,7 @@ impl RunContext {
     /// Creates the injector and the clients, those of the first workload and those of the others. Heals what earlier runs have left.
     pub(super) async fn open(
         ready: PreparedRun,
-        sight: WatchedMoments,
+        watched: WatchedMoments,
         clock: RunClock,
         ui: &Arc<Ui>,
         stop: StopToken,
@@ -131,7 +134,7 @@ impl RunContext {
         {
             it.make_impatient(impatient);
         }
-        let watch = watch(&config, &service, (&ready.dir, &ready.cluster, clock), ui);
+        let watch = watch(&config, &service, &ready.dir, &ready.cluster, clock, ui);
         let first_fault = FirstFault::default();
         let sides = Sides {
             cut_off: Vec::from_iter(further.iter().chain([&clients]).map(|it| it.cut_off())),
@@ -161,7 +164,7 @@ impl RunContext {
         );
         let ui = Arc::clone(ui);
         let injector = blocking(move || {
-            let injector = injector.seeing(sight, logs::is_log)?;
+            let injector = injector.seeing(watched, logs::is_log)?;
             injector.note_uploads().map_err(unrecorded)?;
             injector.learn_connections();
             for (node, fault) in injector.clear_leftovers()? {
@@ -174,7 +177,7 @@ impl RunContext {
         let context = Self {
             seed: ready.seed.derive("faults").0,
             injector: injector.await?,
-            mishap: OnceLock::new(),
+            injection_error: OnceLock::new(),
             progress: OnceLock::new(),
             config,
             watch,
@@ -204,6 +207,14 @@ impl RunContext {
         Some(serving(nodes))
             .filter(|it| !it.is_empty() || nodes.is_empty())
             .unwrap_or_else(|| serving(rest))
+    }
+
+    /// Lets the workloads that no story steers rest during `work`. Amid their calls, the nodes would never meet at one position.
+    pub(super) fn at_rest<T>(&self, work: impl FnOnce() -> T) -> T {
+        let has_rested = self.further_rest.swap(true, Ordering::Relaxed);
+        let done = work();
+        self.further_rest.store(has_rested, Ordering::Relaxed);
+        done
     }
 
     /// Returns the planned duration of the workload.
@@ -272,7 +283,7 @@ impl RunContext {
             Ok(Ok(())) => {}
             Ok(Err(e)) => {
                 _ = self
-                    .mishap
+                    .injection_error
                     .set(format!("fault injection stopped early: {e}"))
             }
             Err(panic) => return worked.and(Err(bug_report::failure(&*panic.into_panic()))),
@@ -319,11 +330,13 @@ pub(super) fn limits(config: &Config, service: &Service) -> Limits {
     }
 }
 
-/// Begins to watch the nodes, and records the terms on which they are judged.
+/// Begins to monitor the nodes, and records the terms on which they are judged.
 pub(super) fn watch(
     config: &Config,
     service: &Service,
-    (dir, cluster, clock): (&RunDir, &Cluster, RunClock),
+    dir: &RunDir,
+    cluster: &Cluster,
+    clock: RunClock,
     ui: &Arc<Ui>,
 ) -> NodeMonitor {
     let failings = service.failings();
@@ -342,8 +355,8 @@ pub(super) fn watch(
         marks: Arc::default(),
         deaths: Arc::new(Deaths::new(cluster, clock.now())),
         is_local: config.nodes.is_local,
-        patience: recovery_wait::times(settle, is_recovery_assumed),
-        dates_lines: Arc::new((has_words && !config.is_attached()).into()),
+        recovery_factor: recovery_wait::times(settle, is_recovery_assumed),
+        dates_lines: Arc::new((has_words && !config.nodes.takes_only_calls).into()),
     };
     let nanos = |time: Duration| history::Nanos(time.as_nanos() as u64);
     watch.record(&Entry::Terms(Terms {
@@ -389,25 +402,25 @@ fn injector(
     sides: Sides,
     are_many: bool,
 ) -> Result<Injector, Failure> {
-    let ledger = UndoLog::open(&watch.dir.path().join(LEDGER)).map_err(unrecorded)?;
-    let (counters, clock, told) = (counters.clone(), watch.clock, watch.clone());
+    let undo_log = UndoLog::open(&watch.dir.path().join(LEDGER)).map_err(unrecorded)?;
+    let (counters, clock, observer) = (counters.clone(), watch.clock, watch.clone());
     let calls = move || {
         let outcomes = counters.snapshot().outcomes;
         (outcomes.total(), outcomes.ok)
     };
     let on_step = move |event: &FaultEvent| {
-        if let Err(e) = told.dir.append_json(FAULTS, event) {
-            told.ui.warn(&output::unwritten::note(e));
+        if let Err(e) = observer.dir.append_json(FAULTS, event) {
+            observer.ui.warn(&output::unwritten::note(e));
         }
-        told.ui.fault(event, are_many);
+        observer.ui.fault(event, are_many);
         sides.tell(event);
-        told.follow(event);
+        observer.follow(event);
     };
     let injector = Injector::new(
         watch.cluster.clone(),
         Arc::clone(&watch.system),
         capabilities,
-        ledger,
+        undo_log,
         deadman,
         Arc::new(move || clock.now()),
         Arc::new(on_step),

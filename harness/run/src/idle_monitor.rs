@@ -32,7 +32,7 @@ use super::{
     request::{RunDescription, TargetFacts},
 };
 
-/// A watch with a temporary folder.
+/// A monitor with a temporary folder.
 pub struct IdleMonitor {
     pub(super) watch: NodeMonitor,
     injector: Injector,
@@ -54,7 +54,9 @@ impl IdleMonitor {
         let watch = context::watch(
             config,
             service,
-            (&dir, cluster, RunClock::start()),
+            &dir,
+            cluster,
+            RunClock::start(),
             &Arc::new(ui.muted()),
         );
         Ok(Self {

@@ -20,7 +20,7 @@ use super::{
 };
 
 /// The age at which a write of the workload no longer shows that the system takes writes.
-const LATELY: Duration = Duration::from_secs(2);
+const RECENT_WRITE: Duration = Duration::from_secs(2);
 
 /// The results of the phases.
 pub(super) struct WorkloadOutcome {
@@ -53,12 +53,12 @@ pub(super) async fn recover(
         injector: Arc::clone(&context.injector),
         settle: context.settle,
         // Servers that other people run may be out of reach for reasons that schism cannot see.
-        blame: !unhealed && !context.config.is_attached(),
+        blame: !unhealed && !context.config.nodes.takes_only_calls,
         stop: stop.clone(),
     };
     let mut recovered = recovering.serves().await;
     if failure.is_none() && !unhealed && !stop.is_stopped() {
-        let lately = Nanos(from.0.saturating_sub(LATELY.as_nanos() as u64));
+        let lately = Nanos(from.0.saturating_sub(RECENT_WRITE.as_nanos() as u64));
         let calm = watch.so_far(|excuses| excuses.calm()).flatten();
         let calm = calm.map_or(lately, |calm| calm.max(lately));
         let wrote = recovering.takes_writes(&mut *clients, calm, &mut recovered);
@@ -91,7 +91,8 @@ pub(super) async fn recover(
         };
         let audited = audit::last(
             context,
-            (&mut recovering, &mut recovered),
+            &mut recovering,
+            &mut recovered,
             &mut *clients,
             hindrance,
         );
@@ -111,7 +112,7 @@ pub(super) async fn recover(
     failure = failure.or(recovered.failure);
     if !stop.is_stopped() && !played.is_silent && !recovered.lost && failure.is_none() {
         let injector = Arc::clone(&recovering.injector);
-        let reading = read(context, (recovering, seems_well), &mut *clients);
+        let reading = read(context, recovering, seems_well, &mut *clients);
         match watch.during(&injector, reading).await {
             Ok(read) => phases.final_reads = Some(read),
             Err(e) => failure = Some(e),
@@ -135,13 +136,13 @@ pub(super) async fn recover(
     })
     .await;
     let failure = failure.or(watch.unrecorded.get().map(Failure::infrastructure));
-    // After an error, the journal may lack calls that the sieve has seen.
+    // After an error, the journal may lack calls that the windowed checker has seen.
     let sifted = failure.is_none().then(|| context.sifted.clone());
-    let mishap = context.mishap.get().cloned();
+    let injection_error = context.injection_error.get().cloned();
     WorkloadOutcome {
         phases,
         ended: recovered.ended,
-        broken: mishap.into_iter().chain(still_active).collect(),
+        broken: injection_error.into_iter().chain(still_active).collect(),
         unhealed,
         sifted: sifted.unwrap_or_default(),
         failure,
@@ -152,14 +153,15 @@ pub(super) async fn recover(
 /// Makes the final reads, and compares the digests of the nodes.
 async fn read(
     context: &RunContext,
-    (by, seems_well): (Recovering, bool),
+    by: Recovering,
+    seems_well: bool,
     clients: &mut dyn ClientPool,
 ) -> Result<Window, Failure> {
     context.watch.ui.phase("final reads", Duration::ZERO);
-    let patience = context.config.run.op_timeout.0 * 4 + SLACK;
-    let read = caught_async(clients.look(&context.stop, patience)).await;
+    let timeout = context.config.run.op_timeout.0 * 4 + SLACK;
+    let read = caught_async(clients.look(&context.stop, timeout)).await;
     if let (Ok(Ok(read)), true) = (&read, seems_well && by.blame) {
-        caught_async(refusal::outwait(&by, clients, window(read).from)).await?;
+        caught_async(refusal::await_reads(&by, clients, window(read).from)).await?;
     }
     blocking(move || by.watch.compare(by.settle, by.blame, &by.stop)).await;
     Ok(window(&read??))

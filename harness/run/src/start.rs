@@ -8,7 +8,8 @@ use args::Loudness;
 use control::{Cluster, Command, RemoteExt as _, System};
 use exit::{Exit, Failure};
 use nemesis::{
-    DeadMan, Disks, Environments, Fence, Kind, MountOptions, UndoLog, WatchedMoments, heal_ledger,
+    DeadMan, Disks, Environments, Fence, Kind, MountOptions, RunUndo, UndoLog, WatchedMoments,
+    heal_ledger,
 };
 use nodes::cluster::{deployed::Deployed, namespaces, ownership, supervisors};
 use output::{complaints::Complaints, ui::Ui};
@@ -45,12 +46,11 @@ pub(super) fn with_system(
             "run.audit is not possible here: {why}"
         )));
     }
-    let is_lab = ready.config.cluster.lab.is_some() && ready.config.cluster.supervised.is_none();
-    let data = system.data_files().filter(|_| is_lab);
+    let data = system.data_files().filter(|_| ready.config.nodes.is_lab);
     let spec = ready.config.schedule.live().cloned().unwrap_or_default();
-    let asked = (&spec, &ready.config.faults);
-    let sight = WatchedMoments::find(
-        asked,
+    let watched = WatchedMoments::find(
+        &spec,
+        &ready.config.faults,
         ready.config.schedule.story(),
         &cluster,
         &*system,
@@ -58,24 +58,25 @@ pub(super) fn with_system(
         &ourselves()?,
     )
     .map_err(Failure::usage)?;
-    if let Some(lacks) = sight.lacks() {
+    if let Some(lacks) = watched.lacks() {
         ui.note(lacks);
     }
-    let (disks, environments) = lay(&ready, &sight)?;
+    let (disks, environments) = lay(&ready, &watched)?;
     ready.mounts = disks.after_boot();
     // Dropping the last reference to `uploads` would remove the uploaded files from the nodes. Keep a reference, because the files
     // are needed until the last filesystem is unmounted.
     let _uploads = Arc::clone(&ready.capabilities.uploads);
-    let ledger = ready.dir.path().join(LEDGER);
+    let undo_log = ready.dir.path().join(LEDGER);
     let dir = ready.dir.clone();
     let timers = ready.deadman.unused();
     let mut deployed = None;
     let (name, lease) = (format!("{}-fence", dir.id()), ready.config.cluster.lease.0);
     let deadman = DeadMan::new(cluster.clone(), &name, lease);
-    let fence = Fence::around(&cluster, &*system, deadman).filter(|_| !ready.config.has_own_lab());
+    let fence =
+        Fence::around(&cluster, &*system, deadman).filter(|_| !ready.config.nodes.has_own_lab());
     let concluded = bug_report::caught(|| {
         if let Some(fence) = &fence {
-            let opened = UndoLog::open(&ledger).map_err(|e| e.to_string());
+            let opened = UndoLog::open(&undo_log).map_err(|e| e.to_string());
             opened.and_then(|it| fence.set_up(&*system, &it)).map_err(|why| {
                 Failure::infrastructure(format!(
                     "{} runs the jobs of whoever connects, and cannot be closed to strangers, so it was not started: {why}",
@@ -83,10 +84,10 @@ pub(super) fn with_system(
                 ))
             })?;
         }
-        if ready.config.nodes.sets_up_servers && !ready.config.cluster.nodes.is_empty() {
+        if ready.config.nodes.sets_up_servers && ready.config.nodes.hosts > 0 {
             deployed = Some(Deployed::note(&cluster, &*system, &dir)?);
         }
-        start(ready, sight, &disks, &environments, ui, test)
+        start(ready, watched, &disks, &environments, ui, test)
     });
     control::interrupt::forbid();
     let concluded = concluded.and_then(|concluded| concluded);
@@ -102,7 +103,7 @@ pub(super) fn with_system(
         ui.note(&format!("could not keep all data directories: {e}"));
     }
     if concluded.as_ref().is_err_and(|e| e.exit == Exit::Bug) {
-        heal_after_a_bug(&ledger, &cluster, ui);
+        heal_after_a_bug(&undo_log, &cluster, ui);
     }
     // Unmount the filesystems first. Stopping the system removes its directories, which must not contain mounts at that point.
     let unmounted = disks.unmount();
@@ -135,8 +136,8 @@ pub(super) fn with_system(
 }
 
 /// Undoes the faults that a bug in schism left behind, as `schism heal` would.
-fn heal_after_a_bug(ledger: &Path, cluster: &Cluster, ui: &Ui) {
-    match heal_ledger(ledger, cluster, HEALING) {
+fn heal_after_a_bug(undo_log: &Path, cluster: &Cluster, ui: &Ui) {
+    match heal_ledger(undo_log, cluster, HEALING) {
         Ok(report) => {
             for left in report.left {
                 ui.warn(&format!(
@@ -151,22 +152,26 @@ fn heal_after_a_bug(ledger: &Path, cluster: &Cluster, ui: &Ui) {
 
 /// Prepares the nodes for faults before the system starts. Mounts fault-injecting filesystems over the data directories, and sets
 /// up environment variables for the system's processes.
-fn lay(ready: &PreparedRun, sight: &WatchedMoments) -> Result<(Disks, Environments), Failure> {
+fn lay(ready: &PreparedRun, watched: &WatchedMoments) -> Result<(Disks, Environments), Failure> {
     let broken =
         |e: String| Failure::infrastructure(format!("cannot prepare the run for faults: {e}"));
-    let ledger =
+    let undo_log =
         UndoLog::open(&ready.dir.path().join(LEDGER)).map_err(|e| broken(e.to_string()))?;
     let run = ready.dir.id();
     let uploads = &ready.capabilities.uploads;
     uploads.guard(&ready.deadman).map_err(broken)?;
-    let timers = (run.as_str(), &ledger, &ready.deadman);
-    supervisors::guard(&ready.cluster, &**ready.service.system(), timers).map_err(broken)?;
+    let undo = RunUndo {
+        run: &run,
+        undo_log: &undo_log,
+        deadman: &ready.deadman,
+    };
+    supervisors::guard(&ready.cluster, &**ready.service.system(), undo).map_err(broken)?;
     let environments = Environments::lay(
         &ready.config.faults,
         &ready.cluster,
         &**ready.service.system(),
         &ready.capabilities,
-        (&run, &ledger, &ready.deadman),
+        undo,
     )
     .map_err(|e| {
         Failure::infrastructure(format!("cannot prepare libfaketime for the processes: {e}"))
@@ -177,17 +182,18 @@ fn lay(ready: &PreparedRun, sight: &WatchedMoments) -> Result<(Disks, Environmen
         keeps: remains::kept_each_time(&ready.config),
     };
     let disks = Disks::mount_on(
-        (&medium, sight),
+        &medium,
+        watched,
         &ready.config.faults,
         &ready.cluster,
         &**ready.service.system(),
         &ready.capabilities,
-        (&run, &ledger, &ready.deadman),
+        undo,
     );
     match disks {
         Ok(disks) => Ok((disks, environments)),
         Err(e) => {
-            // If this fails, the ledger (the run's journal of undo commands) still lists what has to be removed.
+            // If this fails, the undo log still lists what has to be removed.
             let _ = environments.remove();
             Err(broken(e))
         }
@@ -196,7 +202,7 @@ fn lay(ready: &PreparedRun, sight: &WatchedMoments) -> Result<(Disks, Environmen
 
 fn start(
     mut ready: PreparedRun,
-    sight: WatchedMoments,
+    watched: WatchedMoments,
     disks: &Disks,
     environments: &Environments,
     ui: &Arc<Ui>,
@@ -242,7 +248,7 @@ fn start(
         Err(failure) if IdleMonitor::new(&ready.config, &ready.service, cluster, ui)?.look()? => {
             return test(Started {
                 ready,
-                sight,
+                sight: watched,
                 unprepared: Some(failure),
             });
         }
@@ -261,8 +267,7 @@ fn start(
     if ready.config.run.synced_start {
         disks.write_back().map_err(Failure::infrastructure)?;
     }
-    if !ready.config.cluster.nodes.is_empty() && ready.config.faults.kinds().contains(&Kind::Power)
-    {
+    if ready.config.nodes.hosts > 0 && ready.config.faults.kinds().contains(&Kind::Power) {
         // A host must not lose the files that schism has written for the server, such as its configuration.
         let sync = Command::new(["sync"]).root().idempotent().deadline(HEALTHY);
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&sync))?;
@@ -274,7 +279,7 @@ fn start(
     ready.dir.write_json(META, &ready.meta)?;
     test(Started {
         ready,
-        sight,
+        sight: watched,
         unprepared: None,
     })
 }

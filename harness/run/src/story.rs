@@ -1,7 +1,8 @@
 //! Tells a story in place of the workload and its faults. The interpreter carries out what each step does to the nodes, and the
-//! [scene](super::episodes) makes its calls.
+//! [`StoryRun`] makes its calls. A search is a story beside clients that it does not steer.
 
 mod clients;
+pub(crate) mod search;
 
 use std::{
     sync::{Arc, atomic::Ordering},
@@ -12,7 +13,7 @@ use ::clients::ClientPool;
 use exit::Failure;
 use nemesis::{
     Coverage, Switch,
-    story::{Step, StepRecord, Story, StoryInterpreter, Tally, Verb},
+    story::{Step, StepRecord, Story, StoryInterpreter, StorySetup, Tally, Verb},
 };
 use process::bug_report;
 use reports::Window;
@@ -23,6 +24,14 @@ use super::{
     context::RunContext,
     episodes::{StoryRun, with_switch},
 };
+
+/// The clients' part of the steps of a story.
+pub(super) trait StepCalls<'a> {
+    fn interpreter(&mut self) -> &mut StoryInterpreter<'a>;
+
+    /// Makes the calls of a step. Returns false if more steps would only hide what has gone wrong.
+    fn call(&mut self, step_record: &mut StepRecord, nodes: &[usize]) -> bool;
+}
 
 /// Tells the story, and returns the time that it took.
 pub(super) async fn play(
@@ -40,15 +49,15 @@ pub(super) async fn play(
     let (clients, calling) = clients::lend(context, clients);
     let telling = blocking(move || {
         let tell = |switch| tell(&own, &story, switch, &clients);
-        let told = bug_report::caught(|| match story.wants_switch() {
+        let step_record = bug_report::caught(|| match story.wants_switch() {
             true => with_switch(&own, tell),
             false => tell(None),
         });
-        told.flatten()
+        step_record.flatten()
     });
-    let (told, called) = tokio::join!(telling, calling);
+    let (step_record, called) = tokio::join!(telling, calling);
     called?;
-    told.map(|()| Window {
+    step_record.map(|()| Window {
         from,
         until: context.watch.clock.now(),
     })
@@ -61,64 +70,32 @@ fn tell(
     clients: &Clients,
 ) -> Result<(), Failure> {
     let (watch, is_over) = (&context.watch, || context.enough.is_stopped());
-    let (began, has_switch, is_quiet) = (Instant::now(), switch.is_some(), !story.has_episodes());
-    let writes: &dyn Fn() -> u64 = &|| clients.client_control().written();
-    let interpreter = StoryInterpreter::new(
-        &context.injector,
-        switch,
-        (story, &context.config.faults, context.seed),
-        is_quiet,
-        (&is_over, writes),
-    );
-    let mut scene = StoryRun::new(
-        context,
+    let (began, is_quiet) = (Instant::now(), !story.has_episodes());
+    let setup = StorySetup {
         story,
-        clients,
-        interpreter.map_err(Failure::usage)?,
-    );
-    let (mut tally, mut steps, mut written) = (Tally::default(), 0, Ok(()));
-    let mut record = |told: &StepRecord| {
-        tally.add(told);
+        faults: &context.config.faults,
+        seed: context.seed,
+        settle: context.settle,
+        is_over: &is_over,
+        written: &|| clients.client_control().written(),
+    };
+    let interpreter =
+        StoryInterpreter::new(&context.injector, switch, setup).map_err(Failure::usage)?;
+    let mut story_run = StoryRun::new(context, story, clients, interpreter);
+    let (mut tally, mut steps) = (Tally::default(), 0);
+    let mut record = |step_record: &StepRecord| {
+        tally.add(step_record);
         steps += 1;
-        watch.dir.append_json(StepRecord::FILE, told)
+        Ok(watch.dir.append_json(StepRecord::FILE, step_record)?)
     };
     let progress = context
         .progress
-        .get_or_init(|| scene.interpreter.progress().clone());
-    let skipped = |step: &Step| {
-        watch.ui.note(&format!(
-            "the step `{step}` makes no sense here, and is left out"
-        ))
+        .get_or_init(|| story_run.interpreter.progress().clone());
+    let taken = match story_run.open() {
+        true => take_steps(context, began, &mut story_run, &mut record),
+        false => Ok(false),
     };
-    let mut goes_on = scene.open();
-    while goes_on
-        && written.is_ok()
-        && !is_over()
-        && let Some(step) =
-            (scene.interpreter).next_step(began.elapsed() < context.time(), &skipped)
-    {
-        if step.needs_switch() && !has_switch {
-            progress.miss("only a lab of the run's own has a switch");
-            continue;
-        }
-        let Ok(mut acted) = scene.interpreter.take(step).inspect_err(|why| {
-            progress.miss(why);
-            watch
-                .ui
-                .warn(&format!("the story ends here, because {why}"))
-        }) else {
-            break;
-        };
-        if let Verb::Episode(_) = acted.told.step.verb {
-            watch.ui.line(&acted.told.step.to_string());
-        }
-        if !acted.nodes.is_empty() {
-            goes_on = scene.call(&mut acted.told, &acted.nodes);
-        }
-        if acted.is_recorded {
-            written = record(&acted.told);
-        }
-    }
+    let (goes_on, mut written) = (!matches!(taken, Ok(false)), taken.map(drop));
     if !goes_on && !is_over() {
         // The step of a quiet story is complete before the look at its effects.
         if !is_quiet {
@@ -130,28 +107,28 @@ fn tell(
     }
     if goes_on
         && !is_over()
-        && let Some(told) = scene.interpreter.last_change()
+        && let Some(step_record) = story_run.interpreter.last_change()
     {
         match story.steps() {
             // The record of a written story has only its own steps, so that a repetition takes the same.
-            Some(_) => tally.add(&told),
-            None => written = written.and(record(&told)),
+            Some(_) => tally.add(&step_record),
+            None => written = written.and(record(&step_record)),
         }
     }
     // The end of the run tries again, and reports what stays.
-    let _ = scene.interpreter.close();
+    let _ = story_run.interpreter.close();
     // A late answer may be just what a written story is about.
     if story.steps().is_none() {
         clients.halt();
     }
-    scene.interpreter.review(!context.stop.is_stopped());
+    story_run.interpreter.review(!context.stop.is_stopped());
     context.further_rest.store(false, Ordering::Relaxed);
-    if let Some(coverage) = scene.interpreter.coverage() {
+    if let Some(coverage) = story_run.interpreter.coverage() {
         watch.dir.write_json(Coverage::FILE, &coverage)?;
     }
     let (time, failover) = (
         began.elapsed().as_secs_f64(),
-        scene.interpreter.failover().as_millis(),
+        story_run.interpreter.failover().as_millis(),
     );
     watch.ui.note(&match is_quiet {
         true => format!("story: {steps} steps; {} lists them", StepRecord::FILE),
@@ -160,5 +137,47 @@ fn tell(
             StepRecord::FILE
         ),
     });
-    Ok(written?)
+    written
+}
+
+/// Takes one step after the other, until the story or the run ends. Returns false if the calls have shown that the cluster is not well.
+fn take_steps(
+    context: &RunContext,
+    began: Instant,
+    calls: &mut dyn StepCalls<'_>,
+    record: &mut dyn FnMut(&StepRecord) -> Result<(), Failure>,
+) -> Result<bool, Failure> {
+    let (ui, progress) = (&context.watch.ui, calls.interpreter().progress().clone());
+    let skipped = |step: &Step| {
+        ui.note(&format!(
+            "the step `{step}` makes no sense here, and is left out"
+        ))
+    };
+    let mut goes_on = true;
+    while goes_on
+        && !calls.interpreter().is_over()
+        && let Some(step) =
+            (calls.interpreter()).next_step(began.elapsed() < context.time(), &skipped)
+    {
+        if step.needs_switch() && !calls.interpreter().has_switch() {
+            progress.miss("only a lab of the run's own has a switch");
+            continue;
+        }
+        let Ok(mut acted) = calls.interpreter().take(step).inspect_err(|why| {
+            progress.miss(why);
+            ui.warn(&format!("the story ends here, because {why}"))
+        }) else {
+            break;
+        };
+        if let Verb::Episode(_) = acted.record.step.verb {
+            ui.line(&acted.record.step.to_string());
+        }
+        if !acted.nodes.is_empty() {
+            goes_on = calls.call(&mut acted.record, &acted.nodes);
+        }
+        if acted.is_recorded {
+            record(&acted.record)?;
+        }
+    }
+    Ok(goes_on)
 }

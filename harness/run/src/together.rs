@@ -32,7 +32,7 @@ use super::{
 const ENDLESS: Duration = Duration::from_secs(365 * 24 * 3600);
 
 /// In episodes, the first workload has so many times the clients of the others, because it must call while earlier calls hang.
-const SPARE: usize = 6;
+const FIRST_WORKLOAD_FACTOR: usize = 6;
 
 type Clients = Box<dyn ClientPool>;
 
@@ -89,22 +89,29 @@ pub(super) fn open<'a>(
     {
         let (first, counted) = (first(), Counters::new());
         let expect = config.level(name, first.service.promise(name));
-        clients.push(driven(name)?.open(Setup {
-            settings,
-            lacks: lacks.clone(),
-            seed: first.seed.derive(name),
-            expect,
-            clients: match config.schedule.has_episodes() {
-                true => first.clients.div_ceil(SPARE * first.nodes.len()) * first.nodes.len(),
-                false => first.clients,
-            },
-            time: time(config),
-            dir: &first.dir.folder(&recorded.folder)?,
-            counters: &counted,
-            sifted: Default::default(),
-            has_spare_clients: false,
-            ..first
-        })?);
+        clients.push(
+            driven(name)?.open(Setup {
+                settings,
+                lacks: lacks.clone(),
+                seed: first.seed.derive(name),
+                expect,
+                clients: match config.schedule.has_episodes() {
+                    true => {
+                        first
+                            .clients
+                            .div_ceil(FIRST_WORKLOAD_FACTOR * first.nodes.len())
+                            * first.nodes.len()
+                    }
+                    false => first.clients,
+                },
+                time: time(config),
+                dir: &first.dir.folder(&recorded.folder)?,
+                counters: &counted,
+                sifted: Default::default(),
+                has_spare_clients: false,
+                ..first
+            })?,
+        );
         counters.push(counted);
     }
     Ok((clients, counters))
@@ -222,9 +229,9 @@ impl ClientPool for All {
     fn look<'a>(
         &'a mut self,
         stop: &'a StopToken,
-        patience: Duration,
+        timeout: Duration,
     ) -> BoxFuture<'a, Result<PhaseSummary, RunError>> {
-        let each = join_all(self.0.iter_mut().map(|it| it.look(stop, patience)));
+        let each = join_all(self.0.iter_mut().map(|it| it.look(stop, timeout)));
         Box::pin(async { joined(each.await) })
     }
 

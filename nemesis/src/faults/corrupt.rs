@@ -117,7 +117,7 @@ impl Fault for Corrupt {
             case.refuse("`age` must be at most one minute", "choose a shorter one");
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let mut rng = Pcg64::seed_from_u64(seed ^ 0x5901);
         let how = self.how.choose(&mut rng).copied().unwrap_or(Damage::Flip);
@@ -129,7 +129,7 @@ impl Fault for Corrupt {
         };
         let mut probes = Vec::new();
         let act = |node: &Node| {
-            let (action, probe) = self.spoil(view, node, how, seed, rng.random())?;
+            let (action, probe) = self.damage_file(view, node, how, seed, rng.random())?;
             probes.push(probe);
             Ok(action)
         };
@@ -141,13 +141,10 @@ impl Fault for Corrupt {
         }
         Ok(Plan { probes, ..plan })
     }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
-    }
 }
 
 impl Corrupt {
-    fn spoil(
+    fn damage_file(
         &self,
         view: &View<'_>,
         node: &Node,
@@ -177,10 +174,10 @@ impl Corrupt {
             "probability": self.probability.unwrap_or(PROBABILITY), "damage": self.damage(how),
         });
         let helper = view.helper(node)?;
-        let spoil =
+        let damage_file =
             |verb: &str, word: &str| Command::new([helper, "node", "spoil", verb, word]).root();
-        let apply = spoil("apply", &request.to_string()).deadline(Duration::from_secs(90));
-        let undo = spoil("undo", &record).idempotent();
+        let apply = damage_file("apply", &request.to_string()).deadline(Duration::from_secs(90));
+        let undo = damage_file("undo", &record).idempotent();
         let (kill, start) = (processes.kill(node), processes.start(node));
         let apply = if self.restart {
             // Ignore a failed start: a system may refuse to start with damaged data, and this fault tests such reactions.
@@ -195,7 +192,12 @@ impl Corrupt {
         } else {
             apply
         };
-        let probe = effect(node, spoil("status", &record).idempotent(), some(), none());
+        let probe = effect(
+            node,
+            damage_file("status", &record).idempotent(),
+            some(),
+            none(),
+        );
         let action = Action {
             node: node.name.clone(),
             apply,

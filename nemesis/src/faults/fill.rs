@@ -27,7 +27,7 @@ shift
 for data; do rm -f "$data/.schism-fill-$mark" || exit 1; done
 "#;
 /// Prints the free space, in KiB, for the data directory that has the least. The arguments are the data directories.
-const LOOK: &str = r#"
+const PROBE_SCRIPT: &str = r#"
 least=
 for data; do
   free=$(($(stat -f -c '%a * %S' "$data") / 1024)) || exit 1
@@ -97,7 +97,7 @@ impl Fault for Fill {
             );
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let data = view
@@ -114,7 +114,7 @@ impl Fault for Fill {
             let undo = script(UNDO, std::slice::from_ref(&mark)).idempotent();
             probes.push(effect(
                 node,
-                script(LOOK, &[]).idempotent(),
+                script(PROBE_SCRIPT, &[]).idempotent(),
                 Expect::Between(0, NOTHING),
                 Expect::Between(NOTHING + 1, i64::MAX),
             ));
@@ -129,8 +129,5 @@ impl Fault for Fill {
         };
         let plan = process::each(Kind::Fill, "fill the disk of", &self.at, view, seed, act)?;
         Ok(Plan { probes, ..plan })
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

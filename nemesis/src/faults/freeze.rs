@@ -24,7 +24,7 @@ const UNDO: &str = concat!(
     include_str!("freeze/group.sh"),
     include_str!("freeze/undo.sh")
 );
-const LOOK: &str = concat!(
+const PROBE_SCRIPT: &str = concat!(
     include_str!("freeze/group.sh"),
     include_str!("freeze/look.sh")
 );
@@ -71,7 +71,7 @@ impl Fault for Freeze {
             case.refuse(format!("{node}: {why}"), "use pause");
         }
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         process::each(
@@ -97,7 +97,7 @@ impl Fault for Freeze {
                     probe: Probe {
                         ask: Ask::On {
                             node: node.name.clone(),
-                            command: script(LOOK, &line(&state)?),
+                            command: script(PROBE_SCRIPT, &line(&state)?),
                         },
                         ..process::state(processes, node, Expect::Prints("frozen".into()))
                     },
@@ -105,8 +105,5 @@ impl Fault for Freeze {
             },
         )
         .map(|plan| plan.alone_with(&[ExclusiveResource::Threads]))
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

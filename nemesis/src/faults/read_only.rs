@@ -24,7 +24,7 @@ const UNDO: &str = concat!(
     include_str!("read_only/mounts.sh"),
     include_str!("read_only/undo.sh")
 );
-const LOOK: &str = concat!(
+const PROBE_SCRIPT: &str = concat!(
     include_str!("read_only/mounts.sh"),
     include_str!("read_only/look.sh")
 );
@@ -57,7 +57,7 @@ impl Fault for ReadOnly {
         case.data_files();
         case.root();
     }
-    choice::aims!();
+    choice::aims!(of processes);
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let data = view
@@ -75,7 +75,7 @@ impl Fault for ReadOnly {
                 .into();
             probes.push(effect(
                 node,
-                script(LOOK, directories).idempotent(),
+                script(PROBE_SCRIPT, directories).idempotent(),
                 during,
                 after,
             ));
@@ -96,8 +96,5 @@ impl Fault for ReadOnly {
             act,
         )?;
         Ok(Plan { probes, ..plan })
-    }
-    fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
-        process::wants_leader(&self.at, has_leader, seed)
     }
 }

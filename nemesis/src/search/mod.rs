@@ -1,24 +1,21 @@
-//! The schedule `search`: many short episodes on a living cluster, with faults at the moments that were tried least.
+//! The schedule `search`: many short episodes on a living cluster, with faults at the moments that were tried least. This module
+//! chooses them, and `story` carries them out.
 
 mod choose;
 mod cost;
 mod coverage;
-mod means;
-mod play;
 #[cfg(test)]
 mod tests;
+mod ways;
 
 use std::path::PathBuf;
 
 use serde::Deserialize;
 
+pub use self::coverage::{Coverage, Covered, Episode, Tries};
 pub(crate) use self::{
-    choose::{Chooser, ClusterFacts, EpisodePlan, Injection, Opening, Shown, Strike},
-    means::{LAG, of_chore},
-};
-pub use self::{
-    coverage::{Coverage, Covered, Episode, Tries},
-    play::{Ending, SearchContext},
+    choose::{Chooser, ClusterFacts, EpisodePlan, EpisodeResult, Injection, Opening, Strike},
+    ways::{LAG, of_chore},
 };
 
 /// The options of `schedule: search`.

@@ -7,46 +7,52 @@ use history::{Nanos, fault::FaultId};
 use super::{
     Step, Tactic, Verb, Walk,
     groups::Groups,
-    interpreter::StoryInterpreter,
+    interpreter::{StoryInterpreter, StorySetup},
     tactics::{Available, Chore, EpisodeGenerator},
 };
 use crate::{
     Coverage, Episode, Faults, Injector,
     inject::Positions,
-    search::{Chooser, ClusterFacts, Shown},
+    search::{Chooser, ClusterFacts, EpisodeResult},
 };
 
 /// The time after which an episode no longer repeats a chore that it has done so many times.
-const ENOUGH: (Duration, usize) = (Duration::from_secs(4), 2);
+const CHORE_LIMIT: (Duration, usize) = (Duration::from_secs(4), 2);
 
 /// The state of a story whose episodes are drawn.
-pub(super) struct Drawn {
+pub(super) struct DrawnEpisodes {
     pub(super) episode_generator: EpisodeGenerator,
     /// The beginning of the present episode, and the number of its first fault.
     began: Option<(Nanos, u32)>,
     /// Whether each of its strikes has met its moment.
     struck: Vec<bool>,
+    /// The faults whose moments have not come.
+    pub(super) unreached: Vec<FaultId>,
     /// The chores that it has done.
     chores: Vec<Verb>,
     logs: BTreeMap<String, Positions>,
 }
 
-impl Drawn {
+impl DrawnEpisodes {
     pub(super) fn new(
         injector: &Injector,
-        (walk, faults, seed): (&Walk, &Faults, u64),
+        walk: &Walk,
+        &StorySetup { faults, seed, .. }: &StorySetup<'_, '_>,
         groups: &Groups,
         has_switch: bool,
     ) -> Result<Self, String> {
-        let cluster = injector.subject().0;
+        let cluster = injector.cluster_and_system().0;
         let may_retry = |it: &Tactic| matches!(it, Tactic::All | Tactic::Retry);
         let mut logs = BTreeMap::new();
         let chooser = match &walk.moments {
-            Some(options) if injector.sees() != (false, false) => {
+            Some(options) if walk.is_search || injector.sees() != (false, false) => {
                 options.check()?;
                 // What the nodes did before the run will not come again.
                 injector.survey(&mut logs);
-                let faults = super::tactics::for_moments(walk, faults);
+                let faults = match walk.is_search {
+                    true => faults.clone(),
+                    false => super::tactics::for_moments(walk, faults),
+                };
                 Some(Chooser::new(
                     options,
                     options.remembered()?,
@@ -57,7 +63,7 @@ impl Drawn {
             }
             _ => None,
         };
-        let means = Available {
+        let available = Available {
             kinds: faults.kinds(),
             chores: chores(injector, faults),
             nodes: cluster.nodes().iter().map(|it| it.name.clone()).collect(),
@@ -69,9 +75,10 @@ impl Drawn {
                 && super::delayed_request::can_detain(cluster),
         };
         Ok(Self {
-            episode_generator: EpisodeGenerator::new(walk, means, chooser, seed)?,
+            episode_generator: EpisodeGenerator::new(walk, available, chooser, seed)?,
             began: None,
             struck: Vec::new(),
+            unreached: Vec::new(),
             chores: Vec::new(),
             logs,
         })
@@ -92,7 +99,7 @@ impl Drawn {
 
 /// Returns the chores that may be drawn, each with the nodes that have it.
 fn chores(injector: &Injector, faults: &Faults) -> Vec<Chore> {
-    let (cluster, system) = injector.subject();
+    let (cluster, system) = injector.cluster_and_system();
     let Some(administration) = system.administration() else {
         return Vec::new();
     };
@@ -126,7 +133,12 @@ impl StoryInterpreter<'_> {
             self.claims.len() > 1 && !drawn.episode_generator.has_failed_over();
         drawn.began = Some((self.injector.now(), self.network.numbered()));
         drawn.chores.clear();
-        self.due = drawn.episode_generator.episode().into();
+        let generator = &mut drawn.episode_generator;
+        let steps = match generator.is_search() {
+            true => (generator.next_plan()).map(|it| super::search::steps(it, self.injector)),
+            false => Some(generator.episode()),
+        };
+        self.due = steps.unwrap_or_default().into();
     }
 
     /// Returns whether a drawn step would only repeat a slow chore once more. Such a series could take all the time of its cluster.
@@ -136,8 +148,9 @@ impl StoryInterpreter<'_> {
         };
         let done = drawn.chores.iter().filter(|it| **it == step.verb).count();
         drawn.chores.push(step.verb.clone());
-        let is_late = (drawn.began).is_some_and(|it| self.injector.now().since(it.0) > ENOUGH.0);
-        is_late && done >= ENOUGH.1 && self.due.front().is_some_and(|it| it.moment.is_none())
+        let is_late =
+            (drawn.began).is_some_and(|it| self.injector.now().since(it.0) > CHORE_LIMIT.0);
+        is_late && done >= CHORE_LIMIT.1 && self.due.front().is_some_and(|it| it.moment.is_none())
     }
 
     /// Learns from the present episode. One that `is_done` does not come again in a tour, even if it has ended with a finding.
@@ -153,11 +166,12 @@ impl StoryInterpreter<'_> {
             .chooser
             .is_some()
             .then(|| self.injector.survey(&mut drawn.logs));
-        let shown = Shown {
+        let faults = (first..self.network.numbered()).map(FaultId);
+        let shown = EpisodeResult {
             episode: Episode {
                 from,
                 until: self.injector.now(),
-                faults: (first..self.network.numbered()).map(FaultId).collect(),
+                faults: faults.filter(|it| !drawn.unreached.contains(it)).collect(),
                 moments: Vec::new(),
             },
             struck: std::mem::take(&mut drawn.struck),

@@ -116,14 +116,14 @@ impl<'a> Preparation<'a> {
         hunt.system = registry::name_of(&swarm.config.target.adapter);
         hunt.seed = seed_text(terms.seed);
         hunt.shard = terms.shard.map(|shard| format!("shard {shard}"));
-        let mut ground = swarm.ground();
-        (ground.account).add(&account::asked(
+        let mut to_cover = swarm.to_cover();
+        (to_cover.account).add(&account::asked(
             &swarm.config,
             &swarm.layers,
             terms.args.replication,
         ));
-        hunt.covered = Some(ground);
-        hunt.reuses_nodes = swarm.reuses_nodes();
+        hunt.covered = Some(to_cover);
+        hunt.reuses_nodes = swarm.config.nodes.has_own_servers;
         hunt.upgrade_to = swarm.release("upgrade_to").map(str::to_owned);
     }
 
@@ -168,7 +168,7 @@ impl<'a> Preparation<'a> {
             record.hunt.id,
         ));
         swarm.limits().iter().for_each(|it| screen.note(it));
-        let mut tally = Tally::new(record, seed, &earlier, (known, baseline::today()));
+        let mut tally = Tally::new(record, seed, &earlier, known, baseline::today());
         tally.earlier = bugs;
         let state = State {
             tally,
@@ -178,7 +178,7 @@ impl<'a> Preparation<'a> {
                 memory: headroom::left().map(|left| (left, left)),
                 ..MachineLoad::default()
             },
-            urged: 0,
+            evidence_clusters: 0,
             examining: Duration::ZERO,
             waiting: Vec::new(),
             closing: None,

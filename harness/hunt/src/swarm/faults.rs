@@ -126,7 +126,7 @@ impl Swarm {
             json!({ "memory": memory, "avoid": now.avoid, "lag": LAG, "goes_on": now.known.is_any || now.known.crashes })
         });
         match moments {
-            _ if has_episodes => self.episodes(draft, (&kinds, &first), moments)?,
+            _ if has_episodes => self.episodes(draft, &kinds, &first, moments)?,
             Some(search) => self.put(&mut draft.layers, "schedule", json!({ "search": search }))?,
             None => self.put(
                 &mut draft.layers,
@@ -248,7 +248,8 @@ impl Swarm {
     fn episodes(
         &self,
         draft: &mut Draft<'_>,
-        (kinds, first): (&[Kind], &[Kind]),
+        kinds: &[Kind],
+        first: &[Kind],
         moments: Option<Value>,
     ) -> Result<(), Failure> {
         // A dead connection is what a fault leaves behind, so the time in which an adapter says that its system recovers covers that.
@@ -283,7 +284,7 @@ impl Swarm {
         self.pace(draft)?;
         let layers = &mut draft.layers;
         self.put(layers, "schedule", json!({ STORY: walk }))?;
-        self.suit(layers, &FOR_EPISODES)?;
+        self.set_schedule_defaults(layers, &FOR_EPISODES)?;
         if !can_be_read(layers.config()?.workload.0) {
             // Each client may be a consumer.
             self.put(layers, "run.concurrency", "8n")?;
@@ -343,7 +344,7 @@ impl Swarm {
     /// Makes the power losses of every third cluster silent.
     fn silence(&self, draft: &mut Draft<'_>, kinds: &[Kind]) -> Result<(), Failure> {
         let notices = draft.promises(Progress::Strands);
-        if !self.config.has_own_lab()
+        if !self.config.nodes.has_own_lab()
             || !self.is_free(SILENT)
             || !kinds
                 .iter()

@@ -64,7 +64,7 @@ pub struct Started {
 
 impl Nodes {
     /// Returns the container engine or the Kubernetes cluster, through which faults act.
-    pub fn housing(&self) -> Arc<dyn Runtime> {
+    pub fn runtime(&self) -> Arc<dyn Runtime> {
         match &self.pods {
             Some(pods) => Arc::clone(pods) as _,
             None => Arc::new(Engines {
@@ -134,7 +134,7 @@ pub fn foresee(config: &Config, usual: u16) -> Result<(), Failure> {
     let files =
         (!cluster.compose.is_empty()).then(|| ComposeFiles::find(&machine, &cluster.compose));
     let files = files.transpose()?;
-    let engine = (config.source == NodeSource::Containers)
+    let engine = (NodeSource::of(config) == NodeSource::Containers)
         .then(|| engine::find(&machine, engine_of(cluster)));
     let Some(Ok(engine)) = engine else {
         return Ok(());

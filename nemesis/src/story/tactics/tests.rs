@@ -56,7 +56,7 @@ fn walk(tactic: Tactic) -> Walk {
 fn episodes(mut episode_generator: EpisodeGenerator, seen: &[&str]) -> Vec<Vec<Step>> {
     let each = (0..250).map(|_| {
         let steps = episode_generator.episode();
-        let shown = Shown {
+        let shown = EpisodeResult {
             struck: steps
                 .iter()
                 .filter_map(|it| it.moment.as_ref())
@@ -66,7 +66,7 @@ fn episodes(mut episode_generator: EpisodeGenerator, seen: &[&str]) -> Vec<Vec<S
                 .filter(|it| !it.starts_with("rename") || has(&steps, "chore"))
                 .map(|it| ((*it).to_owned(), 5))
                 .collect(),
-            ..Shown::default()
+            ..EpisodeResult::default()
         };
         episode_generator.learn(shown, true);
         steps
@@ -74,8 +74,12 @@ fn episodes(mut episode_generator: EpisodeGenerator, seen: &[&str]) -> Vec<Vec<S
     each.take_while(|it| !it.is_empty()).collect()
 }
 
-fn steps(walk: &Walk, means: Available) -> Vec<Step> {
-    episodes(EpisodeGenerator::new(walk, means, None, 1).unwrap(), &[]).concat()
+fn steps(walk: &Walk, available: Available) -> Vec<Step> {
+    episodes(
+        EpisodeGenerator::new(walk, available, None, 1).unwrap(),
+        &[],
+    )
+    .concat()
 }
 
 fn has(steps: &[Step], text: &str) -> bool {
@@ -84,14 +88,14 @@ fn has(steps: &[Step], text: &str) -> bool {
 
 #[test]
 fn nodes_without_nftables_get_no_retry() {
-    let means = |can_detain| Available {
+    let available = |can_detain| Available {
         can_detain,
         ..flat(3, Kind::ALL)
     };
-    assert!(has(&steps(&walk(Tactic::All), means(true)), "detain"));
-    assert!(!has(&steps(&walk(Tactic::All), means(false)), "detain"));
+    assert!(has(&steps(&walk(Tactic::All), available(true)), "detain"));
+    assert!(!has(&steps(&walk(Tactic::All), available(false)), "detain"));
     assert_eq!(
-        EpisodeGenerator::new(&walk(Tactic::Retry), means(false), None, 1).err(),
+        EpisodeGenerator::new(&walk(Tactic::Retry), available(false), None, 1).err(),
         Some("the tactic retry needs nftables on the nodes".into())
     );
 }
@@ -100,13 +104,13 @@ fn nodes_without_nftables_get_no_retry() {
 fn episodes_can_be_written_down_and_keep_to_the_faults_and_the_promises() {
     let all = walk(Tactic::All);
     let demands = |it: &Step| matches!(it.verb, Verb::Write | Verb::Agree);
-    for means in [1, 2, 3, 4, 7]
+    for available in [1, 2, 3, 4, 7]
         .into_iter()
         .map(|size| flat(size, Kind::ALL))
         .chain([sharded()])
     {
-        let nodes = means.nodes.clone();
-        for step in steps(&all, means) {
+        let nodes = available.nodes.clone();
+        for step in steps(&all, available) {
             assert!(
                 step.to_string().parse() == Ok(step.clone()) && !demands(&step),
                 "{step}"
@@ -234,7 +238,7 @@ fn the_tour_fits_the_cluster_and_goes_on_where_it_was_stopped() {
     // The first episode measures, and the third is interrupted.
     for is_done in [true, true, false] {
         episode_generator.episode();
-        episode_generator.learn(Shown::default(), is_done);
+        episode_generator.learn(EpisodeResult::default(), is_done);
     }
     assert_eq!(episode_generator.tour_left().unwrap()[0], "kill@router.one");
     let rest = steps(&tour(&["maintenance move", "pause"]), sharded());
