@@ -77,7 +77,8 @@ fn a_search_finds_a_loss_that_needs_a_second_kill_during_the_start() {
     let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
     write_adapter(&shell, "rewrites-at-start");
-    let search = "run flawed.yaml --lab 1 --time 3m --rate 50/s --faults kill --schedule search --fail-fast";
+    let search =
+        "run flawed.yaml --lab 1 --time 3m --rate 50/s --faults kill --schedule search --fail-fast";
     shell
         .judged(&Vec::from_iter(search.split(' ')))
         .code(1)

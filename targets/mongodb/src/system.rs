@@ -283,6 +283,8 @@ impl Primaries for Mongodb {
 
 #[cfg(test)]
 mod tests {
+    use control::{Administration as _, Membership as _};
+
     use super::*;
 
     fn sharded(address: fn(&str) -> &str) -> Mongodb {
