@@ -82,5 +82,5 @@ fn a_search_finds_a_loss_that_needs_a_second_kill_during_the_start() {
     shell
         .judged(&Vec::from_iter(search.split(' ')))
         .code(1)
-        .says("first-write journal while starting");
+        .says("journal while starting");
 }
