@@ -61,33 +61,51 @@ jobs:
       - name: restore the memory of earlier hunts
         uses: actions/cache/restore@v5
         with:
-          path: ${{ env.FOLDER }}/runs/hunts
+          path: |
+            ${{ env.FOLDER }}/runs/hunts
+            ${{ env.FOLDER }}/runs/index.jsonl
           key: schism-mydb-memory-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: schism-mydb-memory-
       # Faults need root. Plain sudo would drop the variables for annotations and the summary, and your secrets.
-      - name: run
+      - name: test the adapter
         working-directory: ${{ env.FOLDER }}
-        run: exec bash as-root.bash schism run
+        run: exec bash as-root.bash schism adapter test mydb.yaml
+      - name: run
+        if: ${{ !cancelled() && steps.database.outcome == 'success' }}
+        working-directory: ${{ env.FOLDER }}
+        run: |
+          export GITHUB_STEP_SUMMARY="$RUNNER_TEMP/run.md"
+          exec bash as-root.bash schism run
       - name: hunt
         id: hunt
         if: ${{ !cancelled() && steps.database.outcome == 'success' }}
         working-directory: ${{ env.FOLDER }}
         env:
           BUDGET: ${{ inputs.budget || '30m' }}
-        run: exec bash as-root.bash schism hunt --budget "$BUDGET"
+        run: exec bash as-root.bash schism hunt --budget "$BUDGET" --ci none
       - name: undo the faults of a cancelled run
         if: ${{ cancelled() && steps.database.outcome == 'success' }}
         working-directory: ${{ env.FOLDER }}
         run: exec bash as-root.bash schism heal
-      - name: show the hunt's bugs in the summary
-        if: ${{ always() && steps.hunt.outcome == 'failure' }}
+      - name: sum up the night
+        if: ${{ always() && steps.database.outcome == 'success' }}
         working-directory: ${{ env.FOLDER }}
-        run: find . -path './runs/*/hunt/*' -name bug.md -exec head -c 60000 {} \; >>"$GITHUB_STEP_SUMMARY"
+        env:
+          HUNT: ${{ steps.hunt.outcome }}
+        run: |
+          bash as-root.bash schism index
+          {
+            cat runs/summary.md
+            [ "$HUNT" != failure ] || find runs -path 'runs/*/hunt/*' -name bug.md -exec head -c 60000 {} \;
+            [ ! -e "$RUNNER_TEMP/run.md" ] || cat "$RUNNER_TEMP/run.md"
+          } >>"$GITHUB_STEP_SUMMARY"
       - name: keep the memory for the next night
         if: ${{ always() && steps.hunt.outcome != 'skipped' }}
         uses: actions/cache/save@v5
         with:
-          path: ${{ env.FOLDER }}/runs/hunts
+          path: |
+            ${{ env.FOLDER }}/runs/hunts
+            ${{ env.FOLDER }}/runs/index.jsonl
           key: schism-mydb-memory-${{ github.run_id }}-${{ github.run_attempt }}
       - name: upload the reports
         if: ${{ always() && steps.database.outcome == 'success' }}

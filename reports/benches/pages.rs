@@ -18,7 +18,7 @@ use history::{
 };
 use schism_reports::{
     Report, RunMeta,
-    across::{Entry, Index, Row, RunFiles, index_page},
+    across::{Baseline, Entry, Files, Index, Overview, RunFiles, index_page},
     html,
 };
 use serde_json::json;
@@ -44,7 +44,15 @@ fn main() {
     for n in [200, 10_000] {
         let lines = Index::new((0..n).map(entry)).to_jsonl();
         let (read, index) = best(|| Index::parse(&lines));
-        let (rendered, page) = best(|| index_page(&index, &|_: &Row| None));
+        let (rendered, page) = best(|| {
+            let all = Overview::new(
+                index.clone(),
+                Vec::new(),
+                &Baseline::default(),
+                Default::default(),
+            );
+            index_page(&all, Files::ALL)
+        });
         println!(
             "index of {n} runs: reading {read:.2?} ({:.1} MB), page {rendered:.2?}, {:.2} MB",
             lines.len() as f64 / 1e6,

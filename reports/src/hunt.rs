@@ -24,11 +24,19 @@ pub use self::{
     moments::Moments,
 };
 use crate::{
-    across::{Ending, Fingerprint, POLICY},
+    across::{self, Ending, Files, Fingerprint, Overview, POLICY, bugs},
     escape::{PROSE, inert},
     number::{count, short_digests},
 };
 
+/// The name of the folder with the folders of all hunts.
+pub const HUNTS: &str = "hunts";
+/// The name of the folder in which the runs of hunts are, in place of the names of their faults.
+pub const RUNS: &str = "hunt";
+/// The file name of a hunt's page.
+pub const PAGE: &str = "hunt.html";
+/// The file name of the page that shows several hunts as one.
+pub const MERGED_PAGE: &str = "merged.html";
 /// The largest number of moments, of clusters and of each sort of lead that the page lists.
 const MAX_ROWS: usize = 300;
 
@@ -195,6 +203,9 @@ pub enum Standing {
 /// For each moment and each way of striking: how often the fault struck, and how often the moment did not come.
 pub type Map = BTreeMap<String, BTreeMap<String, (u64, u64)>>;
 
+/// For some entries of a hunt, the id of the bug to which they belong.
+pub type Aliases = BTreeMap<Fingerprint, Fingerprint>;
+
 impl Standing {
     /// Returns the standing as a label.
     pub fn word(self) -> &'static str {
@@ -307,9 +318,47 @@ impl Hunt {
         parts.join(" · ")
     }
 
-    /// Returns the page. It belongs in a folder two levels below the folder of runs.
+    /// Returns the hunt with the title and the standing that each of its bugs has today. `aliases` are those of [`across::Hunted`].
+    pub(crate) fn today(&self, aliases: &Aliases, all: &Overview) -> Self {
+        let mut hunt = self.clone();
+        let entries = hunt.bugs.iter_mut();
+        for entry in entries.filter(|it| it.standing != Standing::Documented) {
+            let Some(bug) = all.bug(aliases.get(&entry.id).unwrap_or(&entry.id)) else {
+                continue;
+            };
+            entry.standing = match entry.standing {
+                _ if bug.standing.is_known() => Standing::Known,
+                Standing::Known => Standing::New,
+                other => other,
+            };
+            match hunt.accounts.get_mut(entry.id.as_str()) {
+                Some(account) => account.sentence.clone_from(&bug.title),
+                None => entry.title.clone_from(&bug.title),
+            }
+        }
+        for old in &mut hunt.unseen {
+            if let Some(bug) = old.id.parse().ok().and_then(|id| all.bug(&id)) {
+                old.sentence.clone_from(&bug.title);
+            }
+        }
+        hunt
+    }
+
+    /// Returns the page as the hunt itself knows it. It belongs in the hunt's [`folder`].
     pub fn page(&self, map: &Map) -> String {
-        let bugs = self.listed();
+        self.page_among(map, &Aliases::new(), &Overview::default(), Files::ALL)
+    }
+
+    /// Returns the page with what the whole folder of runs says about its bugs.
+    pub fn page_among(
+        &self,
+        map: &Map,
+        aliases: &Aliases,
+        all: &Overview,
+        files: Files<'_>,
+    ) -> String {
+        let hunt = &self.today(aliases, all);
+        let bugs = hunt.listed();
         let mut ways = Vec::from_iter(map.values().flat_map(BTreeMap::keys));
         ways.sort();
         ways.dedup();
@@ -322,7 +371,10 @@ impl Hunt {
         rows.sort_by_key(|row| (row.bug.is_none(), row.cells.iter().all(Option::is_none)));
         rows.truncate(MAX_ROWS);
         let page = Page {
-            h: self,
+            h: hunt,
+            aliases,
+            all,
+            files,
             map,
             bugs,
             ways,
@@ -341,6 +393,11 @@ impl Hunt {
     fn among_faults(&self) -> String {
         self.states().map_or(String::new(), |it| format!(" ({it})"))
     }
+}
+
+/// Returns the folder of a hunt, within the folder of runs.
+pub fn folder(id: &str) -> String {
+    format!("{HUNTS}/{id}")
 }
 
 /// Formats seconds as `12:05` or `1:00:30`.
@@ -362,6 +419,9 @@ struct Row<'a> {
 #[template(path = "hunt.html")]
 struct Page<'a> {
     h: &'a Hunt,
+    aliases: &'a Aliases,
+    all: &'a Overview,
+    files: Files<'a>,
     map: &'a Map,
     bugs: Vec<&'a Bug>,
     ways: Vec<&'a String>,
@@ -373,7 +433,7 @@ impl Page<'_> {
     fn class(&self) -> &'static str {
         match (self.h.count(Standing::New), self.h.exit) {
             (1.., _) => "fail",
-            (0, Some(0)) if !self.h.stopped && self.h.lacks().is_empty() => "pass",
+            (0, Some(0 | 1)) if !self.h.stopped && self.h.lacks().is_empty() => "pass",
             _ => "unknown",
         }
     }
@@ -381,7 +441,8 @@ impl Page<'_> {
     fn tone(&self, bug: &Bug) -> &'static str {
         match bug.standing {
             Standing::New => "fail",
-            Standing::Doubtful | Standing::Known => "unknown",
+            Standing::Doubtful => "unknown",
+            Standing::Known => "known",
             Standing::Documented => "allowed",
         }
     }
@@ -390,14 +451,48 @@ impl Page<'_> {
         bug.standing != Standing::Documented
     }
 
-    /// Returns the commands that repeat and accept a bug.
-    fn commands(&self, bug: &Bug) -> String {
-        let id = self.link(&bug.run);
-        let id = id.rsplit('/').next().unwrap_or_default();
-        let accept = format!("accept {}", inert(bug.id.as_str(), PROSE));
-        [format!("repro {id}"), accept]
-            .map(crate::command::schism)
-            .join("\n")
+    /// Returns what the whole folder of runs says about an entry.
+    fn whole(&self, entry: &Bug) -> Option<&across::Bug> {
+        let id = self.aliases.get(&entry.id).unwrap_or(&entry.id);
+        self.all.bug(id).filter(|_| self.is_reported(entry))
+    }
+
+    /// Returns the commands for an entry, each after what it does.
+    fn commands(&self, entry: &Bug) -> Vec<(String, String)> {
+        let rate = inert(&self.h.rate(entry), PROSE);
+        let repeat = entry
+            .recipe
+            .iter()
+            .map(|_| bugs::repeating(&entry.id, &rate));
+        match (self.whole(entry), entry.standing) {
+            (Some(bug), _) => bug.commands(),
+            (_, Standing::Documented | Standing::Known) => Vec::new(),
+            _ => repeat.chain([bugs::accepting(&entry.id)]).collect(),
+        }
+    }
+
+    /// Returns the folder and the text of the file that repeats an entry's bug.
+    fn recipe<'b>(&'b self, entry: &'b Bug) -> Option<(&'b str, &'b str)> {
+        match self.whole(entry).and_then(|it| it.recipe.as_ref()) {
+            Some(recipe) => Some((&recipe.run, &recipe.text)),
+            None => Some((&entry.run, entry.recipe.as_ref()?)),
+        }
+    }
+
+    /// Returns the addresses of an entry's files, each after its label.
+    fn links(&self, entry: &Bug) -> Vec<(&'static str, String)> {
+        let home = self.recipe(entry).map_or(&*entry.run, |it| it.0);
+        let all = [
+            ("bug.md", self.link(home, "bug.md")),
+            (
+                "schism.yaml",
+                self.recipe(entry).and(self.link(home, "schism.yaml")),
+            ),
+            ("report of the run", self.link(&entry.run, "report.html")),
+        ];
+        all.into_iter()
+            .filter_map(|it| Some((it.0, it.1?)))
+            .collect()
     }
 
     fn tiles(&self) -> Vec<(String, String)> {
@@ -436,11 +531,14 @@ impl Page<'_> {
         clock(*seconds)
     }
 
-    /// Returns the address of a run's folder. The name may come from another machine, and must not lead out of the folder of runs.
-    fn link(&self, run: &str) -> String {
-        let plain = |c: &char| c.is_ascii_alphanumeric() || "-_.+/".contains(*c);
-        let run = String::from_iter(run.chars().filter(plain));
-        format!("../../{}", run.replace("..", ""))
+    /// Returns the address of a file of a run, if it exists.
+    fn link(&self, run: &str, file: &str) -> Option<String> {
+        self.files.find(run, file).map(|it| format!("../../{it}"))
+    }
+
+    /// Returns the address of the report of a run that was kept.
+    fn report(&self, run: &Option<String>) -> Option<String> {
+        self.link(run.as_ref()?, "report.html")
     }
 
     fn clusters(&self) -> impl Iterator<Item = &Cluster> {
@@ -531,7 +629,11 @@ mod tests {
         assert!(at(">bad<") < at(">meant<") && at(">meant<") < at("id=\"moments\""));
         assert!(at(">meant<") < at("id=\"leads\"") && at("id=\"leads\"") < at("id=\"excused\""));
         assert!(page.contains("4 of 5") && page.contains("not reached 2"));
-        assert!(page.contains("schism repro x\nschism accept "));
+        assert!(
+            ["repro", "accept"].iter().all(|it| {
+                page.contains(&format!("<code>schism {it} {}</code>", hunt.bugs[1].id))
+            })
+        );
         for bad in ["<script", "\u{202e}", "../../../"] {
             assert!(!page.contains(bad), "{bad}");
         }

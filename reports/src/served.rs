@@ -1,7 +1,6 @@
-//! The two HTML pages that need a running `schism serve`. One shows a run in progress, and the other shows parts of a run's
-//! history.
+//! The HTML pages that need a running `schism serve`: a run in progress, parts of its history, and the list of its files.
 //!
-//! Each page has static markup and one script. The content security policy of the page names the script by its hash. The script
+//! Each of the first two has static markup and one script. The content security policy of the page names the script by its hash. The script
 //! may send requests only to the server that sent the page. It inserts the answers into the page as text, never as markup. All
 //! links are relative, so the pages also work behind a proxy that adds a path prefix.
 
@@ -77,6 +76,27 @@ pub fn history(run: &Run) -> Page {
     }
 }
 
+/// A file of a run.
+#[derive(Debug, Clone)]
+pub struct File {
+    /// Its path within the run.
+    pub name: String,
+    /// Its encoded path from the root of the server.
+    pub address: String,
+    /// Its size.
+    pub bytes: u64,
+}
+
+/// Returns the page that lists the files of a run. It has the [policy](crate::across::POLICY) of the index.
+pub fn files(run: &Run, files: &[File], has_more: bool) -> String {
+    let page = FilesPage {
+        run,
+        files,
+        has_more,
+    };
+    page.render().expect("the template writes to memory")
+}
+
 fn policy(script: &str) -> String {
     format!(
         "default-src 'none'; script-src {}; style-src 'unsafe-inline'; connect-src 'self'; base-uri 'none'; form-action 'none'",
@@ -99,6 +119,14 @@ struct HistoryPage<'a> {
     seconds: u64,
     script: &'static str,
     policy: &'a str,
+}
+
+#[derive(Template)]
+#[template(path = "served/files.html")]
+struct FilesPage<'a> {
+    run: &'a Run,
+    files: &'a [File],
+    has_more: bool,
 }
 
 #[cfg(test)]

@@ -5,8 +5,8 @@ use history::fault::{FaultEvent, FaultId, FaultSpan, FaultStep};
 use schism_reports::{
     RunMeta,
     across::{
-        Board, Campaign, Campaigns, Ending, Entry, Grid, Health, Index, Planned, Row, RunFiles,
-        Trend, index_page, track_record,
+        Baseline, Board, Campaign, Campaigns, Ending, Entry, Files, Grid, Health, Index, Night,
+        Outcome, Overview, Planned, RunFiles, Status, Trend, index_page, track_record,
     },
 };
 use serde_json::{Value, json};
@@ -136,7 +136,7 @@ fn a_rate_counts_only_runs_that_could_have_shown_it() {
         "{:?}",
         row.rate
     );
-    assert!(row.open, "the newest run that counts has the finding");
+    assert_eq!(row.quiet, 0, "the newest run that counts has the finding");
     let hint = row.version.as_ref().unwrap();
     assert_eq!((hint.before.of, hint.after.of), (6, 1));
 }
@@ -199,13 +199,24 @@ fn hostile_index(attack: &str) -> Index {
     Index::parse(&Index::new([pass(0), fail(1, "stale read on key 1"), hostile]).to_jsonl())
 }
 
+/// Returns the page under a baseline whose only entry has expired, and has this text wherever it can.
+fn page_of(index: &Index, text: &str) -> String {
+    let entry = json!({"fingerprint": "0123456789ab", "case": text, "title": text, "issue": text, "owner": text,
+                       "since": "2026-01-01", "expires": "2026-02-01"});
+    let entries = Vec::from_iter((!text.is_empty()).then_some(entry));
+    let baseline: Baseline =
+        serde_json::from_value(json!({"version": 1, "findings": entries})).expect("a baseline");
+    let all = Overview::new(index.clone(), Vec::new(), &baseline, night(0).date_naive());
+    index_page(&all, Files::ALL)
+}
+
 /// Tries each hostile text in `hostile.json`. The tests of the other outputs use the same texts.
 #[test]
 fn no_attack_comes_through_the_index_or_the_track_record() {
     let attacks: Vec<String> =
         serde_json::from_str(include_str!("hostile.json")).expect("a list of texts");
     let tags = |page: &str| page.matches('<').count();
-    let known = |text: &str| index_page(&hostile_index(text), &|_: &Row| Some(text.to_owned()));
+    let known = |text: &str| page_of(&hostile_index(text), text);
     let benign = tags(&known("benign"));
     for attack in attacks {
         let page = known(&attack);
@@ -235,7 +246,7 @@ fn no_attack_comes_through_the_index_or_the_track_record() {
 #[test]
 fn the_index_page_escapes_hostile_text_and_shows_the_findings() {
     let index = hostile_index(HOSTILE);
-    let page = index_page(&index, &|_: &Row| Some(HOSTILE.to_owned()));
+    let page = page_of(&index, HOSTILE);
     for bad in [
         "<script",
         "<img",
@@ -264,7 +275,7 @@ fn the_index_page_escapes_hostile_text_and_shows_the_findings() {
 #[test]
 fn ten_thousand_runs_fit_a_page_that_says_what_it_leaves_out() {
     let index = Index::new((0..10_000).map(|n| if n % 50 == 0 { fail(n, "x") } else { pass(n) }));
-    let page = index_page(&index, &|_: &Row| None);
+    let page = page_of(&index, "");
     assert!(page.contains("The newest 200 of 10,000 runs"));
     assert!(page.len() < 400_000, "{}", page.len());
 }
@@ -273,7 +284,7 @@ fn ten_thousand_runs_fit_a_page_that_says_what_it_leaves_out() {
 fn runs_that_were_made_together_are_one_row_that_links_to_each() {
     let mut index = Index::new([pass(0), pass(1), fail(2, "stale read on key 1"), pass(3)]);
     assert!(
-        !index_page(&index, &|_: &Row| None).contains("id=\"suites\""),
+        !page_of(&index, "").contains("id=\"suites\""),
         "without campaigns, the page must have no section for suites"
     );
     let planned = |id: Option<&str>, ending| Planned {
@@ -298,7 +309,7 @@ fn runs_that_were_made_together_are_one_row_that_links_to_each() {
         }],
         of: 60,
     };
-    let page = index_page(&index, &|_: &Row| None);
+    let page = page_of(&index, "");
     let start = page.find("id=\"suites\"").expect("a section");
     let section = &page[start..start + page[start..].find("</section>").expect("a closing tag")];
     for said in [
@@ -323,6 +334,43 @@ fn runs_that_were_made_together_are_one_row_that_links_to_each() {
 
 #[test]
 fn an_empty_index_has_a_page() {
-    let page = index_page(&Index::default(), &|_: &Row| None);
+    let page = page_of(&Index::default(), "");
     assert!(page.contains("No runs yet"), "{page}");
+}
+
+#[test]
+fn the_last_night_leaves_out_earlier_ones_and_a_bug_is_gone_when_its_entry_is_stale() {
+    let id = fail(0, "x").findings[0].fingerprint.clone();
+    let entry =
+        json!({"fingerprint": id, "case": "register-etcd", "title": "x", "since": "2026-01-01"});
+    let accepted =
+        serde_json::from_value(json!({"version": 1, "findings": [entry]})).expect("a baseline");
+    let (none, quiet) = (Baseline::default(), Baseline::QUIET as i64);
+    for (baseline, passes, outcome, status, leads) in [
+        (&none, 0, Outcome::Fail, Status::New, true),
+        (&none, 1, Outcome::Pass, Status::Unseen, false),
+        (&none, quiet, Outcome::Pass, Status::Gone, true),
+        (&none, quiet + 1, Outcome::Pass, Status::Gone, false),
+        (&accepted, 0, Outcome::Known, Status::Known, true),
+        (&accepted, quiet - 1, Outcome::Pass, Status::Known, false),
+        (&accepted, quiet + 1, Outcome::Pass, Status::Gone, true),
+    ] {
+        // Tries that miss say nothing.
+        let tries = (100..130).map(|n| Entry {
+            is_try: true,
+            ..pass(n)
+        });
+        let runs = (1..=passes).map(pass).chain([fail(0, "x")]).chain(tries);
+        let today = night(0).date_naive();
+        let all = Overview::new(Index::new(runs), Vec::new(), baseline, today);
+        let last = Night::new(&all, Files::ALL);
+        let bugs = if leads { &last.bugs } else { &last.earlier };
+        assert_eq!(
+            (last.outcome(), Vec::from_iter(bugs.iter().map(|it| it.0))),
+            (Some(outcome), vec![status]),
+            "{passes}"
+        );
+        let is_stale = !baseline.stale(today, &all.board).is_empty();
+        assert_eq!(is_stale, baseline == &accepted && status == Status::Gone);
+    }
 }

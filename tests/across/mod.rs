@@ -1,6 +1,9 @@
 //! Tests what schism stores and reports across several runs: the index of all runs, the baseline (the list of accepted findings),
 //! and the exit codes when runs have different results. Most runs are recorded ones.
 
+mod morning;
+pub(crate) mod pages;
+
 use serde_json::Value;
 use support::{
     NOTHING, Shell,
@@ -283,7 +286,9 @@ fn merging_runs_of_several_machines_gives_the_same_index_as_a_single_machine() {
         .says("0 runs copied, 6 already present");
     for file in ["index.jsonl", "index.html", "TRACK_RECORD.md"] {
         let read = |store: &str| {
-            std::fs::read_to_string(shell.path().join(store).join(file)).expect("there")
+            let text = std::fs::read_to_string(shell.path().join(store).join(file));
+            text.expect("there")
+                .replace(&format!("--runs {store}"), "--runs")
         };
         assert_eq!(read("one"), read("all"), "{file}");
     }

@@ -276,7 +276,10 @@ impl Job {
         match action {
             "actions/checkout@v5" => "git clone --quiet ~/origin .".to_owned(),
             "actions/cache/save@v5" => {
-                format!("mkdir ~/cache/{key}; tar -C '{path}' -c . | tar -C ~/cache/{key} -x")
+                let each = path
+                    .lines()
+                    .map(|it| format!("[ ! -e '{it}' ] || cp -a '{it}' ~/cache/{key}\n"));
+                format!("mkdir ~/cache/{key}\n{}", String::from_iter(each))
             }
             "actions/cache/restore@v5" => {
                 let entries = fs::read_dir(self.home.join("cache"))
@@ -288,7 +291,12 @@ impl Job {
                     |it: &String| it == key || prefix.is_some_and(|prefix| it.starts_with(prefix));
                 keys.filter(fits).max().map_or_else(String::new, |found| {
                     let hit = found == key;
-                    format!("mkdir -p '{path}'; tar -C ~/cache/{found} -c . | tar -C '{path}' -x; echo cache-hit={hit} >>\"$GITHUB_OUTPUT\"")
+                    let each = path.lines().map(|it| {
+                        let (folder, name) = it.rsplit_once('/').expect("a folder");
+                        let kept = format!("~/cache/{found}/{name}");
+                        format!("[ ! -e {kept} ] || {{ mkdir -p '{folder}'; cp -a {kept} '{folder}'; }}\n")
+                    });
+                    format!("{}echo cache-hit={hit} >>\"$GITHUB_OUTPUT\"", String::from_iter(each))
                 })
             }
             "actions/upload-artifact@v6" => {

@@ -3,7 +3,10 @@
 use std::{fs, path::Path};
 
 use super::job::{Job, SOURCE, prepare, release, stand_in, yaml};
-use crate::support::{Shell, ended, needs, root};
+use crate::{
+    across::pages::{Index, all_are_linked, commands},
+    support::{Shell, ended, needs, root},
+};
 
 const WORKFLOW: &str = ".github/workflows/schism-kv.yml";
 
@@ -224,6 +227,95 @@ mod nightly {
         builds_injects_and_reports(&Shell::new());
     }
 
+    /// Makes the store append each write to a log, which it reads when it starts.
+    const FIX: &str = r#"sed -i -e '/^values, reads/a log = open(sys.argv[3] + "/log", "a+", buffering=1); log.seek(0); values.update(map(json.loads, log))' \
+        -e '/values.self.path. = /a \        log.write(json.dumps([self.path, values[self.path]]) + chr(10))' registers.py"#;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, sudo and python3"]
+    fn a_bug_is_new_in_the_first_night_known_in_the_second_and_gone_in_the_third() {
+        let _alone = root::alone(&["python3"]);
+        let shell = Shell::new();
+        let home = shell.path();
+        let url = release(home, "latest/download", "$PROGRAM");
+        // The store keeps its data only in memory, so a kill loses it.
+        let launch = "--lab 1 --launch 'python3 /usr/local/bin/kv {address} {port} {data}'";
+        repository(
+            &shell,
+            &format!(
+                "--schism-from {url} --setup 'sudo install registers.py /usr/local/bin/kv' {launch}"
+            ),
+        );
+        let night = |number, budget, failing: &[&str]| {
+            let job = night(&shell, number)
+                .with("inputs.budget", budget)
+                .with_env("SCHISM_FAULTS", "kill")
+                .workflow(&home.join("origin").join(WORKFLOW), "nightly");
+            job.passes_except(failing);
+            for step in failing {
+                job.ran(step).code(1);
+            }
+            assert!(!job.ran("run").err.contains("schism adapter test"));
+            let runs = job.path("artifacts/runs");
+            all_are_linked(&runs);
+            assert!(read(&job.path("summary")).starts_with(&read(&runs.join("summary.md"))));
+            (job, Index::read(&runs))
+        };
+        // Runs the only command of the index that begins so, in a checkout with the artifact.
+        let paste = |job: &Job, index: &Index, start: &str, more: &str| {
+            let [command] = &Vec::from_iter(commands(&index.html, start))[..] else {
+                panic!("{start}: {}", index.html);
+            };
+            let fresh = "cd tests/kv && sudo rm -r runs && cp -r ../../../artifacts/runs .";
+            job.shell(&format!("{fresh} && sudo {command} {more}"), &job.env)
+        };
+        let commit = |job: &Job, change: &str| {
+            let copy =
+                "cp tests/kv/baseline.yaml ~/origin/tests/kv && cd ~/origin && git add --all";
+            let commit =
+                "git -c user.name=t -c user.email=t@example.org commit --quiet --all --message t";
+            job.shell(&format!("{copy} && {change} && {commit}"), &job.env)
+                .code(0);
+        };
+
+        let (job, first) = night(1, "40s", &["run", "hunt"]);
+        assert_eq!(
+            first.state(),
+            ("fail", vec!["new"]),
+            "{}",
+            read(&job.path("summary"))
+        );
+        paste(&job, &first, "schism accept ", "").code(0);
+        assert_eq!(
+            Index::read(&job.path("work/tests/kv/runs")).state().1,
+            ["known"]
+        );
+        commit(&job, "true");
+        drop(job);
+
+        let (job, second) = night(2, "30s", &[]);
+        assert_eq!(
+            second.state(),
+            ("pass", vec!["known"]),
+            "{}",
+            read(&job.path("summary"))
+        );
+        // The run that found the bug is not in this artifact.
+        paste(&job, &second, "schism repro ", "--first").code(1);
+        commit(&job, FIX);
+        drop(job);
+
+        let (job, third) = night(3, "150s", &[]);
+        assert_eq!(
+            third.state(),
+            ("pass", vec!["gone"]),
+            "{}",
+            read(&job.path("summary"))
+        );
+        assert!(first.bugs.keys().eq(third.bugs.keys()));
+        paste(&job, &third, "schism accept --remove ", "").code(0);
+    }
+
     #[test]
     #[ignore = "needs root, sshd, nft, python3, sudo-rs and uutils"]
     fn so_it_does_with_sudo_rs_and_uutils() {
@@ -286,7 +378,7 @@ mod nightly {
             .out;
         let title = bug.lines().next().expect("a title");
         assert!(summary.contains(title), "{title} is not in {summary}");
-        let kept = "ls ../artifacts/runs/{index.html,hunts/*/hunt.html,*/kill/*/report.html} ~/cache/*/*/hunt.json";
+        let kept = "ls ../artifacts/runs/{index.html,hunts/*/hunt.html,*/kill/*/report.html} ~/cache/*/hunts/*/hunt.json";
         job.shell(kept, &job.env).code(0);
     }
 }

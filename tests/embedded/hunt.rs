@@ -76,6 +76,7 @@ fn a_bug_is_reported_once_repeated_accepted_and_merged() {
     }
     let merged = std::fs::read_dir(shell.path().join("all/hunts")).expect("a folder");
     assert_eq!(merged.count(), hunts);
+    crate::across::pages::all_are_linked(&shell.path().join("all"));
 }
 
 #[test]

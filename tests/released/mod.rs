@@ -3,6 +3,7 @@
 
 mod folders;
 mod hunts;
+mod index;
 mod options;
 mod runs;
 

@@ -139,6 +139,7 @@ fn every_answer_has_a_safe_content_type_and_security_headers() {
         ("/index.html".to_owned(), "text/html; charset=utf-8"),
         (format!("/live/{RUN}"), "text/html; charset=utf-8"),
         (format!("/history/{RUN}"), "text/html; charset=utf-8"),
+        (format!("/files/{RUN}"), "text/html; charset=utf-8"),
         (file("report.html"), "text/html; charset=utf-8"),
         (file("nodes/n1/report.html"), plain),
         (file("x.html"), plain),
@@ -234,6 +235,36 @@ fn every_answer_has_a_safe_content_type_and_security_headers() {
     ] {
         let answer = server.get(&format!("/api/{RUN}/history?{query}"));
         assert_eq!(answer.status, 400, "{query}");
+    }
+}
+
+#[test]
+fn every_page_and_file_is_linked_and_no_link_is_dead() {
+    let shell = Shell::new();
+    shell.add(&support::recorded::STALE_READS);
+    let runs = shell.path().join("runs");
+    std::fs::create_dir_all(runs.join("hunts").join(RUN)).expect("writable");
+    let hunt = serde_json::json!({
+        "schema": 1, "release": "", "id": RUN, "system": "kv", "exit": 0, "drawn": {}, "moments": nemesis::Coverage::default(),
+    });
+    shell.write(&format!("runs/hunts/{RUN}/hunt.json"), &hunt.to_string());
+    shell.write("runs/latest/nodes/a #1?.log", "started");
+    let server = Server::start(&shell);
+    let reached = crate::across::pages::follow(|path| {
+        let answer = server.get(&format!("/{path}"));
+        (answer.status == 200).then(|| answer.text())
+    });
+    for end in [
+        "/hunt.html",
+        "/report.html",
+        "/faults.jsonl",
+        "/a%20%231%3F.log",
+        "TRACK_RECORD.md",
+    ] {
+        assert!(
+            reached.iter().any(|it| it.ends_with(end)),
+            "{end}: {reached:#?}"
+        );
     }
 }
 

@@ -10,7 +10,10 @@ use super::{
     PLACE, RUN, attacks,
     chromium::{Browser, browser},
     server::{PATIENCE, Server, a_run},
-    support::{Shell, ended, eventually, kill, recorded::CONSENSUS},
+    support::{
+        Shell, ended, eventually, kill,
+        recorded::{CONSENSUS, STALE_READS},
+    },
 };
 
 /// Checks that the browser has reported no error, and has sent requests only to `server`.
@@ -73,7 +76,7 @@ fn all_pages_work_and_contact_no_other_server() {
     browser.go(&url("/"));
     quiet(&browser, &server, "the index");
     keep(&mut browser, "index");
-    let live = browser.eval("document.querySelector('#now a').href");
+    let live = browser.eval("document.querySelector('#night a').href");
     let live = live.as_str().expect("a link").to_owned();
     browser.go(&live);
     browser.until("Number(document.getElementById('ok').textContent.replace(/\\D/g, '')) > 0");
@@ -112,13 +115,45 @@ fn all_pages_work_and_contact_no_other_server() {
         first > 0.0,
         "the page should start at the first event, not at time 0"
     );
-    browser.eval("document.getElementById('later').click()");
-    browser.until("document.body.dataset.read === '2'");
-    let next = browser.eval("Number(document.getElementById('from').value)");
-    assert!(next.as_f64().expect("a number") > first);
-    browser.until("document.getElementById('rows').childElementCount > 0");
+    // Clicks a button, and returns the start and the width of the window, and the index of its first event.
+    let mut reads = 1;
+    let mut click = |button: &str| {
+        reads += 1;
+        browser.eval(&format!("document.getElementById('{button}').click()"));
+        browser.until(&format!("document.body.dataset.read === '{reads}'"));
+        let [from, to] =
+            ["from", "to"].map(|it| format!("Number(document.getElementById('{it}').value)"));
+        let index = "Number(document.querySelector('#rows td')?.textContent ?? -1)";
+        [&from, &format!("{to} - {from}"), index]
+            .map(|it| browser.eval(it).as_f64().expect("a number"))
+    };
+    let [next, width, index] = click("next");
+    assert!(next > first && index == 1000.0, "{next} {index}");
+    let [earlier, _, index] = click("earlier");
+    assert!(
+        earlier < next && (0.0..1000.0).contains(&index),
+        "{earlier} {index}"
+    );
+    let width = (0..5).map(|_| click("wider")[1]).fold(width, f64::max);
+    let [start, same, _] = click("earlier");
+    assert!(
+        start == 0.0 && (same - width).abs() < 1e-6,
+        "{start} {same} {width}"
+    );
+    assert!(click("later")[0] > first);
+    click("earlier");
     keep(&mut browser, "history");
     quiet(&browser, &server, "the history");
+    browser.go(&url(&format!("/files/{}", CONSENSUS.id())));
+    keep(&mut browser, "files");
+
+    // This run has exited with 0, because the baseline accepted its findings.
+    shell.add(&STALE_READS);
+    let mut verdict = shell.record("verdict.json");
+    verdict["exit_code"] = json!(0);
+    shell.write("runs/latest/verdict.json", &verdict.to_string());
+    browser.go(&url(&format!("/live/{}", STALE_READS.id())));
+    browser.until("document.getElementById('verdict').className === 'v known'");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use reports::{
     across::Fingerprint,
     hunt::{Bug, Standing, Unseen},
 };
-use store::publish::rate::Rate;
+use store::publish::hunts;
 
 use super::record::Record;
 
@@ -24,7 +24,7 @@ const PASSING: [&[&str]; 5] = [
 pub(super) struct Earlier {
     pub(super) bug: Bug,
     pub(super) cause: Cause,
-    sentence: String,
+    pub(super) sentence: String,
     /// The number of times that this hunt has tried its file in vain.
     pub(super) misses: u32,
 }
@@ -86,22 +86,14 @@ impl Earlier {
         all
     }
 
-    /// Returns the number of tries that its rate calls for. One that has never come again has no rate.
+    /// Returns the number of tries that its rate calls for.
     pub(super) fn tries(&self) -> u32 {
-        if self.bug.hits == 0 {
-            return 1;
-        }
-        Rate {
-            hits: self.bug.hits,
-            tries: self.bug.tries,
-        }
-        .repeats()
+        hunts::tries(&self.bug)
     }
 
     /// Returns whether its file would have shown it by now.
     pub(super) fn is_gone(&self) -> bool {
-        (self.bug.hits > 0 || self.bug.tries == 0 && self.cause.tested)
-            && self.misses >= self.tries()
+        hunts::is_gone(&self.bug, &self.cause, self.misses)
     }
 
     pub(super) fn unseen(&self) -> Unseen {

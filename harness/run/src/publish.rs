@@ -103,7 +103,18 @@ pub(super) fn publish(
     if report.conclusion == Conclusion::Unknown && on_unknown == OnUnknown::Warn {
         ui.warn("not enough evidence to pass");
     }
-    let page = bug_report::caught(|| index::render(&store, &baseline::read(terminal.baseline())?));
+    let page = bug_report::caught(|| {
+        let folder = index::folder(&store, &baseline::read(terminal.baseline())?)?;
+        // A hunt writes the pages of the earlier ones once, when it ends.
+        match dir
+            .path()
+            .parent()
+            .is_some_and(|it| it.ends_with(reports::hunt::RUNS))
+        {
+            true => folder.write_index(),
+            false => folder.write(),
+        }
+    });
     match page {
         Ok(Ok(_)) => {}
         Ok(Err(e)) => ui.warn(&unwritten::note(e)),

@@ -53,6 +53,8 @@ pub(crate) async fn file(State(server): State<Arc<Server>>, uri: Uri) -> Respons
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Report,
+    /// A page beside the index, which runs no script.
+    Page,
     Text,
     Other,
 }
@@ -63,6 +65,11 @@ impl Kind {
         // Only CASE/FAULTS/RUN/report.html is a report. A file with that name among a node's logs is not.
         if names.len() == 4 && names[3] == REPORT {
             return Ok(Self::Report);
+        }
+        if let [name] = names
+            && name.ends_with(".html")
+        {
+            return Ok(Self::Page);
         }
         let mut start = Vec::with_capacity(LOOK);
         file.by_ref().take(LOOK as u64).read_to_end(&mut start)?;
@@ -76,6 +83,7 @@ impl Kind {
     fn headers(self) -> Vec<(HeaderName, HeaderValue)> {
         match self {
             Self::Report => page_headers(&reports::html::policy()),
+            Self::Page => page_headers(reports::across::POLICY),
             Self::Text => vec![(header::CONTENT_TYPE, HeaderValue::from_static(TEXT))],
             Self::Other => vec![
                 (

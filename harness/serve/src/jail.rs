@@ -18,6 +18,7 @@ use std::{
     path::Path,
 };
 
+use reports::across::BESIDE;
 use runner::store::is_run_id;
 use rustix::{
     fs::{FileType, Mode, OFlags, ResolveFlags, fstat, openat, openat2},
@@ -26,8 +27,6 @@ use rustix::{
 
 /// The greatest length of a request's path, in bytes.
 const LONGEST: usize = 1024;
-/// The files next to the runs that may be shown.
-const BESIDE: [&str; 2] = ["index.jsonl", "TRACK_RECORD.md"];
 
 /// A folder that no request can leave.
 #[derive(Debug)]
@@ -49,7 +48,9 @@ impl Jail {
         // The file is opened without blocking, because opening a named pipe would otherwise wait for a writer.
         let flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
         let file = match names {
-            [name] if BESIDE.contains(&name.as_str()) => step_by_step(&self.root, names, flags),
+            [name] if name == "index.jsonl" || BESIDE.iter().any(|it| it.0 == name) => {
+                step_by_step(&self.root, names, flags)
+            }
             [_, _, run, _, ..] if is_run_id(run) => {
                 let folder = OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC;
                 let run = step_by_step(&self.root, &names[..3], folder).ok()?;

@@ -2,6 +2,8 @@
 //!
 //! ```text
 //! /                              the current overview page, with the runs in progress
+//! /hunts/HUNT/hunt.html          the current page of a hunt
+//! /files/RUN                     the list of a run's files
 //! /CASE/FAULTS/RUN/FILE          a file of a run
 //! /live/RUN  /live/RUN/events    a run in progress: a page, and its server-sent events
 //! /history/RUN                   a page with parts of a history that is too large for its report
@@ -29,6 +31,7 @@ mod follow;
 mod guard;
 mod jail;
 mod listener;
+mod listing;
 mod live;
 mod overview;
 mod picture;
@@ -106,6 +109,8 @@ fn router(server: Server) -> Router {
     Router::new()
         .route("/", get(overview::overview))
         .route("/index.html", get(overview::overview))
+        .route("/hunts/{hunt}/{page}", get(overview::hunt))
+        .route("/files/{run}", get(listing::page))
         .route("/live/{run}", get(live::page))
         .route("/live/{run}/events", get(live::events))
         .route("/history/{run}", get(window::page))

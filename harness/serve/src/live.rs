@@ -249,7 +249,7 @@ impl Watch {
         {
             self.picture.state(state);
         }
-        if let Some((_, Some(ops))) = &ended {
+        if let Some((_, _, Some(ops))) = &ended {
             self.picture.judged(*ops);
         }
         let picture = serde_json::to_string(&self.picture).expect("serializable");
@@ -257,12 +257,12 @@ impl Watch {
             self.frame(&mut step, "picture", &self.picture);
             self.sent = picture;
         }
-        if let Some((word, _)) = ended {
+        if let Some((word, exit, _)) = ended {
             let report = self.file(REPORT).is_some();
             self.frame(
                 &mut step,
                 "end",
-                &json!({ "verdict": word, "report": report }),
+                &json!({ "verdict": word, "exit": exit, "report": report }),
             );
             step.over = true;
         }
@@ -299,20 +299,20 @@ impl Watch {
         step.more |= added.more;
     }
 
-    /// Returns the verdict and the counts of a finished run, or `None` while it is in progress.
-    fn ended(&self) -> Option<(String, Option<Counts>)> {
+    /// Returns the verdict, the exit code and the counts of a finished run, or `None` while it is in progress.
+    fn ended(&self) -> Option<(String, Option<u64>, Option<Counts>)> {
         if let Some(mut verdict) = self.json(VERDICT)
             && let Some(word) = verdict["verdict"].as_str()
         {
             let word = inert(word, 20);
             let ops = serde_json::from_value(verdict["ops"].take()).ok();
-            return Some((word, ops));
+            return Some((word, verdict["exit_code"].as_u64(), ops));
         }
         let state = self
             .json(STATE)
             .and_then(|v| serde_json::from_value::<RunState>(v).ok());
         let alive = state.is_some_and(|state| state.owner.is_alive());
-        (!alive).then(|| ("interrupted".to_owned(), None))
+        (!alive).then(|| ("interrupted".to_owned(), None, None))
     }
 
     fn frame(&self, step: &mut Step, event: &str, data: &impl Serialize) {

@@ -6,12 +6,16 @@ use std::{
     time::{Duration, Instant},
 };
 
-use axum::{body::Bytes, extract::State, response::Response};
+use axum::{
+    body::Bytes,
+    extract::{Path, State},
+    response::Response,
+};
 use parking_lot::Mutex;
 use reports::across;
 use runner::blocking;
 
-use crate::{Server, broken, files};
+use crate::{Server, broken, files, not_found};
 
 /// How long the cached page is reused.
 const FRESH: Duration = Duration::from_millis(500);
@@ -21,6 +25,9 @@ pub trait Overview: Send + 'static {
     /// Returns the current page, or `None` if the runs cannot be read. May block. The page is sent with the content policy
     /// [`across::POLICY`].
     fn html(&mut self) -> Option<String>;
+
+    /// Does the same for the page of a hunt, which has this file name.
+    fn hunt(&mut self, id: &str, name: &str) -> Option<String>;
 }
 
 /// Sends the page.
@@ -28,6 +35,17 @@ pub(crate) async fn overview(State(server): State<Arc<Server>>) -> Response {
     match blocking(move || server.overview.html()).await {
         Some(html) => files::page(html, across::POLICY),
         None => broken(),
+    }
+}
+
+/// Sends the page of a hunt.
+pub(crate) async fn hunt(
+    State(server): State<Arc<Server>>,
+    Path((id, name)): Path<(String, String)>,
+) -> Response {
+    match blocking(move || server.overview.0.lock().overview.hunt(&id, &name)).await {
+        Some(html) => files::page(html, across::POLICY),
+        None => not_found(),
     }
 }
 

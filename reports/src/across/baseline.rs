@@ -7,7 +7,7 @@
 use chrono::NaiveDate;
 use serde::{Deserialize, Serialize};
 
-use crate::across::{Board, Fingerprint, Interval};
+use crate::across::{Board, Fingerprint, Index, Interval};
 
 /// The version of [`Baseline`] that this program writes.
 pub const BASELINE_VERSION: u32 = 1;
@@ -103,6 +103,22 @@ impl Baseline {
         }
     }
 
+    /// Returns the standing of a bug at the rate that it has on the board.
+    pub fn standing_on(&self, board: &Board, id: &Fingerprint, today: NaiveDate) -> Standing {
+        self.standing(id, today, board.find(id).map(|row| row.rate))
+    }
+
+    /// Marks the findings that are accepted, and returns the board with their rates.
+    pub fn judge(&self, index: &mut Index, today: NaiveDate) -> Board {
+        let board = Board::new(index);
+        for found in index.entries.iter_mut().flat_map(|it| &mut it.findings) {
+            found.is_known = self
+                .standing_on(&board, &found.fingerprint, today)
+                .is_known();
+        }
+        board
+    }
+
     /// Returns the entry of a finding, if there is one.
     pub fn find(&self, fingerprint: &Fingerprint) -> Option<&Accepted> {
         self.findings.iter().find(|a| a.fingerprint == *fingerprint)
@@ -129,7 +145,7 @@ impl Baseline {
         let stale = self.findings.iter().filter_map(|accepted| {
             let why = match (accepted.expires, board.find(&accepted.fingerprint)) {
                 (Some(day), _) if today >= day => format!("expired on {day}"),
-                (_, Some(row)) if row.quiet >= Self::QUIET => {
+                (_, Some(row)) if row.gone.is_some() => {
                     format!(
                         "not found by the last {} runs that could have found it",
                         row.quiet

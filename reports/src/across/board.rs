@@ -4,13 +4,13 @@
 //! The rate is the number of runs that show the finding, divided by the number of runs that could have shown it. Suppose that the
 //! finding occurred during a partition. Then a run could have shown it if the run belongs to the same test case, was completed,
 //! and had a partition. A fault counts only if schism verified that it took effect. The board also says how many runs could not
-//! have shown the finding.
+//! have shown the finding. Tries and the runs of hunts are no [samples](Entry::is_sample).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use chrono::{DateTime, Utc};
 
-use crate::across::{Entry, Fingerprint, Index, Interval, Seen, fisher, wilson};
+use crate::across::{Baseline, Entry, Fingerprint, Index, Interval, Seen, fisher, wilson};
 
 /// The significance level for changes of a rate. A change is reported if chance alone would cause it less than one time in
 /// twenty.
@@ -52,8 +52,8 @@ pub struct Row {
     pub version: Option<VersionHint>,
     /// The number of runs since the finding was last seen. Only runs that could have shown the finding count.
     pub quiet: u64,
-    /// Whether the newest run that could have shown the finding does show it.
-    pub open: bool,
+    /// The start of the run with which they became [`Baseline::QUIET`].
+    pub gone: Option<DateTime<Utc>>,
 }
 
 impl Row {
@@ -75,6 +75,15 @@ pub struct Shortest {
     pub number: usize,
     /// The number of calls in the proof.
     pub calls: usize,
+    /// Whether the run was deleted.
+    pub gone: bool,
+}
+
+impl Shortest {
+    /// Returns the command that shows the proof, if its run is still there.
+    pub(super) fn showing(&self) -> Option<String> {
+        (!self.gone).then(|| crate::command::schism(format!("show {}/{}", self.run, self.number)))
+    }
 }
 
 /// The version of the target that may have introduced a finding.
@@ -141,11 +150,14 @@ fn row(case: &str, runs: &[&Entry], print: &Fingerprint) -> Option<Row> {
     let ((first, _), (last, seen)) = (showing.first()?, showing.last()?);
     // Prefer a proof whose run still exists. If a run was deleted, only the length of its proof is known.
     let (shortest, found) = showing.iter().min_by_key(|(run, f)| (run.gone, f.calls))?;
-    let able: Vec<&Entry> = runs
-        .iter()
-        .filter(|run| run.shows(print) || run.could_see(&seen.faults))
-        .copied()
-        .collect();
+    let samples = runs.iter().copied().filter(|run| run.is_sample());
+    let able = Vec::from_iter(
+        samples
+            .clone()
+            .filter(|run| run.shows(print) || run.could_see(&seen.faults)),
+    );
+    let quiet =
+        &able[able.partition_point(|run| (run.started, &run.id) <= (last.started, &last.id))..];
     let (older, newer) = able.split_at(able.len() / 2);
     let (was, is) = (count(older, print), count(newer, print));
     let trend = (fisher(was, is) < SIGNIFICANT).then(|| {
@@ -168,21 +180,18 @@ fn row(case: &str, runs: &[&Entry], print: &Fingerprint) -> Option<Row> {
         first: of(first),
         last: of(last),
         rate: wilson(k, n),
-        blind: runs.len() as u64 - n,
+        blind: samples.count() as u64 - n,
         trend,
         shortest: Shortest {
             run: shortest.id.clone(),
             path: shortest.path(),
             number: found.number,
             calls: found.calls,
+            gone: shortest.gone,
         },
         version: version_hint(&able, print, first),
-        quiet: able
-            .iter()
-            .rev()
-            .take_while(|run| !run.shows(print))
-            .count() as u64,
-        open: able.last().is_some_and(|run| run.shows(print)),
+        quiet: quiet.len() as u64,
+        gone: quiet.get(Baseline::QUIET as usize - 1).map(|it| it.started),
     })
 }
 

@@ -7,7 +7,7 @@ use chrono::{DateTime, Utc};
 
 use crate::{
     across::{
-        Cell, Ending, Entry, Index,
+        Cell, Ending, Entry, Index, Outcome,
         grid::{cell, newcomers},
     },
     number::{count, grouped},
@@ -62,7 +62,7 @@ pub struct CampaignRow {
     /// `3 findings, 1 run with a new one`.
     pub findings: String,
     /// The worst result among the runs; `None` while no run has ended.
-    pub worst: Option<Ending>,
+    pub worst: Option<Outcome>,
     /// The runs that have ended, the worst first.
     pub cells: Vec<Cell>,
     /// The number of finished runs that did not fit in `cells`.
@@ -85,19 +85,19 @@ fn row(campaign: &Campaign, entries: &BTreeMap<&str, &Entry>, new: &BTreeSet<&st
         .iter()
         .filter_map(|run| entries.get(run.id.as_deref()?).copied())
         .collect();
-    let rank = |ending: Ending| Ending::ALL.iter().position(|e| *e == ending);
-    ended.sort_by_key(|entry| rank(entry.verdict));
-    let of_ending = |ending: Option<Ending>| {
-        let of = campaign.runs.iter().filter(|run| run.ending == ending);
-        of.count()
-    };
-    let mut counts: Vec<String> = Ending::ALL
-        .iter()
-        .map(|ending| (of_ending(Some(*ending)), ending.word()))
-        .filter(|(n, _)| *n > 0)
-        .map(|(n, word)| format!("{} {word}", grouped(n as u64)))
-        .collect();
-    let open = of_ending(None);
+    ended.sort_by_key(|entry| entry.outcome());
+    let mut outcomes = BTreeMap::<Outcome, usize>::new();
+    for run in &campaign.runs {
+        let entry = run.id.as_deref().and_then(|id| entries.get(id));
+        if let Some(ending) = run.ending {
+            let outcome = entry.map_or(ending.into(), |it| it.outcome());
+            *outcomes.entry(outcome).or_default() += 1;
+        }
+    }
+    let counts = outcomes.iter();
+    let mut counts =
+        Vec::from_iter(counts.map(|(it, n)| format!("{} {}", grouped(*n as u64), it.word())));
+    let open = campaign.runs.len() - outcomes.values().sum::<usize>();
     if open > 0 {
         counts.push(format!("{} without a verdict", grouped(open as u64)));
     }
@@ -130,9 +130,7 @@ fn row(campaign: &Campaign, entries: &BTreeMap<&str, &Entry>, new: &BTreeSet<&st
         started: campaign.started,
         words,
         findings,
-        worst: Ending::ALL
-            .into_iter()
-            .find(|ending| of_ending(Some(*ending)) > 0),
+        worst: outcomes.keys().next().copied(),
         cells: shown.collect(),
         more: ended.len().saturating_sub(MAX_CELLS),
     }

@@ -73,6 +73,9 @@ pub struct Seen {
     /// The finding's own fingerprint, if it was replaced.
     #[serde(skip)]
     pub replaced: Option<Fingerprint>,
+    /// Whether the baseline accepts its bug today.
+    #[serde(skip)]
+    pub is_known: bool,
     /// The number that the finding has in the report of its run, from 1.
     pub number: usize,
     /// The name of the anomaly: `stale-read`.
@@ -121,6 +124,15 @@ pub struct Entry {
     /// Whether the run was stopped before its end.
     #[serde(default)]
     pub interrupted: bool,
+    /// The exit code of its process. The lines of earlier releases lack it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub exit: Option<u8>,
+    /// Whether one of its checks has reached no verdict.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_undecided: bool,
+    /// Whether `schism repro` or `schism shrink` has made it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_try: bool,
     /// The name of the target.
     #[serde(default)]
     pub target: String,
@@ -188,6 +200,10 @@ struct Sealed {
     #[serde(default)]
     interrupted: bool,
     #[serde(default)]
+    exit_code: Option<u8>,
+    #[serde(default)]
+    checks: Vec<Checked>,
+    #[serde(default)]
     error: Option<String>,
     #[serde(default)]
     findings: Vec<Found>,
@@ -209,6 +225,11 @@ struct Found {
     until: Nanos,
     #[serde(default)]
     witness: Vec<serde_json::Value>,
+}
+
+#[derive(Deserialize)]
+struct Checked {
+    cause: Option<Code>,
 }
 
 #[derive(Deserialize)]
@@ -237,6 +258,7 @@ impl Entry {
                 faults,
                 identity: None,
                 replaced: None,
+                is_known: false,
             }
         });
         let mut reasons: Vec<String> = sealed.causes.into_iter().map(|c| c.code).collect();
@@ -251,6 +273,9 @@ impl Entry {
             started: files.started,
             verdict: sealed.verdict,
             interrupted: sealed.interrupted,
+            exit: sealed.exit_code,
+            is_undecided: sealed.checks.iter().any(|it| it.cause.is_some()),
+            is_try: false,
             target: files.meta.target,
             setup: files.meta.setup,
             target_version: files.meta.target_version,
@@ -276,6 +301,16 @@ impl Entry {
     /// Returns the path of the run's directory, relative to the directory of the index.
     pub fn path(&self) -> String {
         format!("{}/{}/{}", self.case, self.faults, self.id)
+    }
+
+    /// Returns whether a hunt has made the run.
+    pub fn is_of_hunt(&self) -> bool {
+        self.faults == crate::hunt::RUNS
+    }
+
+    /// Returns whether the run counts for rates. A try is made to show a bug, and a hunt keeps only the runs that do.
+    pub fn is_sample(&self) -> bool {
+        !self.is_try && !self.is_of_hunt()
     }
 
     /// Returns whether the run could have shown a violation under these faults: it ran to its end, and a probe saw each

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
-    across::{Ending, Entry, Index},
+    across::{Ending, Entry, Index, Outcome},
     number::nanos,
 };
 
@@ -14,18 +14,14 @@ const COLUMNS: usize = 30;
 /// One run of a case.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Cell {
-    /// The id of the run.
-    pub run: String,
     /// The path of the run's directory, relative to the directory of the index.
     pub path: String,
     /// How the run ended.
-    pub ending: Ending,
+    pub outcome: Outcome,
     /// Whether the run was stopped before its end.
     pub interrupted: bool,
     /// Whether the run shows a finding that no earlier run showed.
     pub new: bool,
-    /// Whether the directory of the run was deleted.
-    pub gone: bool,
     /// A one-sentence description of the run.
     pub words: String,
 }
@@ -60,7 +56,7 @@ impl Grid {
     pub fn new(index: &Index) -> Self {
         let newcomers = newcomers(index);
         let mut rows: BTreeMap<(&str, &str), Vec<(&Entry, bool)>> = BTreeMap::new();
-        for entry in &index.entries {
+        for entry in index.entries.iter().filter(|it| it.is_sample()) {
             let new = newcomers.contains(entry.id.as_str());
             rows.entry((&entry.case, &entry.faults))
                 .or_default()
@@ -106,9 +102,9 @@ pub(super) fn cell(entry: &Entry, new: bool) -> Cell {
         "{}, {}: {}",
         entry.started.format("%Y-%m-%d %H:%M"),
         entry.id,
-        entry.verdict.word()
+        entry.outcome().word()
     );
-    if entry.interrupted {
+    if entry.interrupted && entry.outcome() != Outcome::Interrupted {
         words.push_str(", interrupted");
     }
     for found in entry.findings.iter().take(3) {
@@ -124,12 +120,10 @@ pub(super) fn cell(entry: &Entry, new: bool) -> Cell {
         words.push_str("; new finding");
     }
     Cell {
-        run: entry.id.clone(),
         path: entry.path(),
-        ending: entry.verdict,
+        outcome: entry.outcome(),
         interrupted: entry.interrupted,
         new,
-        gone: entry.gone,
         words,
     }
 }

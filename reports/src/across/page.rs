@@ -1,18 +1,31 @@
-//! Renders `index.html`, a static page that summarizes all runs. The page loads nothing and runs no script. `schism serve` shows
-//! the same page, together with the runs in progress.
+//! Renders `index.html`, a static page that leads with the last night. The page loads nothing and runs no script. `schism serve` shows
+//! the same page, with links to its further ones.
+
+use std::collections::BTreeSet;
 
 use askama::Template;
 
 use crate::{
-    across::{Board, CampaignRow, Cell, Ending, Entry, Grid, Health, Index, Row, Trend, campaigns},
-    escape::{VALUE, inert},
-    number::{count, grouped, list, nanos},
-    property,
+    across::{
+        Bug, CampaignRow, Cell, Files, Grid, Health, Night, Outcome, Overview, Row, Status, Trend,
+        activity::Activity, campaigns, night::when,
+    },
+    command::schism,
+    escape::{PROSE, inert},
+    hunt,
+    number::{count, grouped, list},
 };
 
-/// The largest number of runs in the list.
+/// The files beside the index that it links to, each with its label.
+pub const BESIDE: [(&str, &str); 2] = [
+    ("TRACK_RECORD.md", "Track record"),
+    ("designs.html", "Designs of the demo"),
+];
+/// The largest number of runs in the list of all.
 const MAX_RUNS: usize = 200;
-/// The largest number of findings that the page lists.
+/// The number of the night's hunts and runs after which those that have passed are left out.
+const MAX_PASSED: usize = 12;
+/// The largest number of bugs in each list.
 const MAX_FINDINGS: usize = 500;
 /// The largest number of reasons that the page lists for runs that ended with an error or without a conclusion.
 const MAX_REASONS: usize = 20;
@@ -22,138 +35,162 @@ const MAX_REASONS: usize = 20;
 pub const POLICY: &str =
     "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
 
-/// The live information that only a server can add to the page. The strings are already free of invisible and control characters.
-#[derive(Debug, Clone, Default)]
-pub struct Now {
-    /// The runs without a verdict. Runs in progress come first.
-    pub unfinished: Vec<Unfinished>,
-    /// The problems that occurred while the page was made.
-    pub notes: Vec<String>,
-}
-
-/// A run without a verdict.
-#[derive(Debug, Clone)]
-pub struct Unfinished {
-    /// The id of the run, which is the name of its directory.
-    pub id: String,
-    /// The name of the case: `register-etcd`.
-    pub case: String,
-    /// The kinds of fault that were asked for: `partition+kill`.
-    pub faults: String,
-    /// The time at which the run started.
-    pub started: chrono::DateTime<chrono::Utc>,
-    /// Whether the run is still in progress.
-    pub running: bool,
-    /// The last message of the run about its progress.
-    pub phase: String,
-}
-
-/// Returns the page. The callback `known` looks up a finding in the baseline (the list of known findings). It returns a label
-/// such as `known until 2026-12-01`, or `None` if the finding is not in the baseline.
-pub fn index_page(index: &Index, known: &dyn Fn(&Row) -> Option<String>) -> String {
-    render(index, known, None)
-}
-
-/// Returns the page as a server shows it: with the runs in progress, and with links to pages that only a server has.
-pub fn live_index_page(index: &Index, known: &dyn Fn(&Row) -> Option<String>, now: &Now) -> String {
-    render(index, known, Some(now))
-}
-
-fn render(index: &Index, known: &dyn Fn(&Row) -> Option<String>, now: Option<&Now>) -> String {
-    let (grid, board, health) = (Grid::new(index), Board::new(index), Health::new(index));
-    let newest = grid.rows.iter().filter_map(|row| row.cells.last());
-    let mut today = Ending::ALL.map(|ending| (ending, 0));
-    for cell in newest {
-        for (ending, n) in &mut today {
-            *n += u64::from(cell.ending == *ending);
-        }
-    }
-    Page {
-        known: board
-            .rows
-            .iter()
-            .map(|row| known(row).map(|words| inert(&words, VALUE)))
-            .collect(),
-        runs: index.entries.iter().rev().take(MAX_RUNS).collect(),
-        campaigns: campaigns::rows(index),
-        i: index,
-        grid,
-        board,
-        health,
-        today,
-        now,
-    }
-    .render()
-    .expect("the template writes to memory")
+/// Returns the page.
+pub fn index_page(all: &Overview, files: Files<'_>) -> String {
+    // A hunt that has not ended may yet delete its runs.
+    let runs = all.index.entries.iter().rev();
+    let runs = runs.filter(|run| all.hunt_of(run).is_none_or(|it| !it.is_running));
+    let killed = all.unfinished.iter().filter(|it| !it.running);
+    let mut runs = Vec::from_iter(
+        (runs.take(MAX_RUNS).map(|it| Activity::of_run(it, files)))
+            .chain(killed.map(|it| Activity::of_unfinished(it, files))),
+    );
+    runs.sort_by(|a, b| (b.started, &b.id).cmp(&(a.started, &a.id)));
+    let hunts = all.hunts.iter().rev();
+    let page = Page {
+        night: Night::new(all, files),
+        hunts: hunts.map(|it| Activity::of_hunt(all, it, files)).collect(),
+        grid: Grid::new(&all.index),
+        health: Health::new(&all.index),
+        campaigns: campaigns::rows(&all.index),
+        runs,
+        all,
+        files,
+    };
+    page.render().expect("the template writes to memory")
 }
 
 #[derive(Template)]
 #[template(path = "index.html")]
 struct Page<'a> {
-    i: &'a Index,
+    all: &'a Overview,
+    files: Files<'a>,
+    night: Night<'a>,
+    hunts: Vec<Activity>,
+    runs: Vec<Activity>,
     grid: Grid,
-    board: Board,
-    known: Vec<Option<String>>,
     health: Health,
-    runs: Vec<&'a Entry>,
     campaigns: Vec<CampaignRow>,
-    /// For each verdict (fail, error, unknown, pass), the number of rows in the grid whose newest run had that verdict. A row holds
-    /// the runs of one case with the same kinds of fault.
-    today: [(Ending, u64); 4],
-    now: Option<&'a Now>,
+}
+
+/// What the page says about a bug.
+struct Card<'a> {
+    status: Status,
+    bug: &'a Bug,
+    /// Texts and addresses, each after its label.
+    facts: Vec<(&'static str, String)>,
+    links: Vec<(String, String)>,
+    commands: Vec<(String, String)>,
 }
 
 /// The functions that the template calls.
 impl Page<'_> {
-    fn worst(&self) -> &'static str {
-        let worst = self.today.iter().find(|(_, n)| *n > 0);
-        worst.map_or("unknown", |(ending, _)| ending.word())
-    }
-
-    fn total(&self) -> String {
-        count(self.i.entries.len() as u64, "run", "runs")
-    }
-
-    fn open(&self) -> String {
-        let open = self.board.rows.iter().filter(|r| r.open).count();
-        count(open as u64, "open finding", "open findings")
-    }
-
     fn n(&self, n: &u64) -> String {
         grouped(*n)
     }
 
-    fn findings(&self) -> impl Iterator<Item = (&Row, &Option<String>)> {
-        self.board.rows.iter().zip(&self.known).take(MAX_FINDINGS)
+    fn text(&self, text: &str) -> String {
+        inert(text, PROSE)
+    }
+
+    fn rebuilding(&self) -> String {
+        schism("index --rebuild")
+    }
+
+    fn beside(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
+        BESIDE.into_iter().filter(|it| (self.files.has)(it.0))
+    }
+
+    /// Returns the rows of the night that need a look, and some of those that have passed.
+    fn recent(&self) -> &[Activity] {
+        let all = &self.night.activities;
+        let troubled = all.partition_point(|it| it.outcome < Outcome::Known);
+        &all[..troubled.clamp(MAX_PASSED, MAX_RUNS).min(all.len())]
+    }
+
+    fn cards<'b>(&self, bugs: &[(Status, &'b Bug)]) -> Vec<Card<'b>> {
+        let shown = bugs.iter().take(MAX_FINDINGS);
+        shown.map(|it| self.card(it.0, it.1)).collect()
+    }
+
+    fn card<'b>(&self, status: Status, bug: &'b Bug) -> Card<'b> {
+        let row = self.all.board.find(&bug.id);
+        let sampled = row.filter(|it| it.rate.of > 0);
+        let seen = bug
+            .seen
+            .map(|(first, last)| match [when(&first), when(&last)] {
+                [first, last] if first == last => first,
+                [first, last] => format!("{last}, first {first}"),
+            });
+        let hunts = BTreeSet::from_iter(bug.hunts.iter().map(|it| &it.0)).len() as u64;
+        let hunts = (hunts > 0).then(|| format!(", by {}", count(hunts, "hunt", "hunts")));
+        let facts = [
+            ("Gone", bug.absence()),
+            ("Baseline", bug.acceptance()),
+            ("Seen", seen.map(|it| it + &hunts.unwrap_or_default())),
+            ("In runs", sampled.map(rate)),
+            ("Version", sampled.and_then(version)),
+            (
+                "Perhaps the same as",
+                bug.perhaps.as_ref().map(ToString::to_string),
+            ),
+        ];
+        let of_hunt = bug.hunts.last().and_then(|(hunt, entry)| {
+            let page = self.files.find(&hunt::folder(hunt), hunt::PAGE)?;
+            Some(("its last hunt".to_owned(), format!("{page}#bug-{entry}")))
+        });
+        let of_recipe = ["bug.md", "schism.yaml"].into_iter().filter_map(|name| {
+            Some((
+                name.to_owned(),
+                self.files.find(&bug.recipe.as_ref()?.run, name)?,
+            ))
+        });
+        let proof = row.map(|it| &it.shortest).and_then(|it| {
+            let label = format!(
+                "shortest proof, {}",
+                count(it.calls as u64, "call", "calls")
+            );
+            Some((label, self.files.find(&it.path, "report.html")?))
+        });
+        let show = row
+            .and_then(|it| it.shortest.showing())
+            .filter(|_| bug.recipe.is_none());
+        let show = show.map(|it| ("Show its proof".to_owned(), it));
+        Card {
+            status,
+            bug,
+            facts: Vec::from_iter(facts.into_iter().filter_map(|it| Some((it.0, it.1?)))),
+            links: of_hunt.into_iter().chain(of_recipe).chain(proof).collect(),
+            commands: show.into_iter().chain(bug.commands()).collect(),
+        }
+    }
+
+    fn bugs_left_out(&self, bugs: &[(Status, &Bug)]) -> Option<String> {
+        (bugs.len() > MAX_FINDINGS).then(|| {
+            format!(
+                "{MAX_FINDINGS} of {} are shown.",
+                grouped(bugs.len() as u64)
+            )
+        })
     }
 
     fn left_out(&self) -> Option<String> {
-        let (all, shown) = (self.i.entries.len(), self.runs.len());
-        (shown < all).then(|| {
+        let all = self.all.index.entries.len();
+        (all > MAX_RUNS).then(|| {
             format!(
-                "The newest {} of {} runs; schism list shows all.",
-                grouped(shown as u64),
-                grouped(all as u64)
+                "The newest {MAX_RUNS} of {} runs; {} shows all.",
+                grouped(all as u64),
+                schism("list")
             )
         })
     }
 
     fn campaigns_left_out(&self) -> Option<String> {
-        let (all, shown) = (self.i.campaigns.of, self.campaigns.len());
+        let (all, shown) = (self.all.index.campaigns.of, self.campaigns.len());
         (shown < all).then(|| {
             format!(
                 "{} of {} suites shown; suites/ has the records of all.",
                 grouped(shown as u64),
-                grouped(all as u64)
-            )
-        })
-    }
-
-    fn findings_left_out(&self) -> Option<String> {
-        let all = self.board.rows.len();
-        (all > MAX_FINDINGS).then(|| {
-            format!(
-                "{MAX_FINDINGS} of {} findings shown, most recent first.",
                 grouped(all as u64)
             )
         })
@@ -169,69 +206,13 @@ impl Page<'_> {
     }
 
     fn classes(&self, cell: &Cell) -> String {
-        let mut classes = cell.ending.word().to_owned();
+        let mut classes = cell.outcome.class().to_owned();
         for (is, class) in [(cell.interrupted, " hollow"), (cell.new, " new")] {
             if is {
                 classes.push_str(class);
             }
         }
         classes
-    }
-
-    fn trend(&self, row: &Row) -> &'static str {
-        match row.trend {
-            Some(Trend::More) => "↑ more often lately",
-            Some(Trend::Less) => "↓ less often lately",
-            None => "",
-        }
-    }
-
-    fn during(&self, row: &Row) -> String {
-        match row.last_seen.faults.as_slice() {
-            [] => "no active fault".to_owned(),
-            faults => format!("during {}", list(faults)),
-        }
-    }
-
-    fn blind(&self, row: &Row) -> Option<String> {
-        (row.blind > 0).then(|| {
-            let all = row.blind + row.rate.of;
-            format!(
-                "{} of {} could not have shown this finding",
-                grouped(row.blind),
-                count(all, "run", "runs")
-            )
-        })
-    }
-
-    fn version(&self, row: &Row) -> Option<String> {
-        row.version.as_ref().map(|v| {
-            format!(
-                "first seen in {}: {}/{} before, {}/{} since; p = {:.3}",
-                v.version, v.before.seen, v.before.of, v.after.seen, v.after.of, v.p
-            )
-        })
-    }
-
-    fn when(&self, time: &chrono::DateTime<chrono::Utc>) -> String {
-        time.format("%Y-%m-%d %H:%M").to_string()
-    }
-
-    fn p99(&self, entry: &Entry) -> String {
-        entry.brief.map_or("–".to_owned(), |b| nanos(b.p99))
-    }
-
-    fn took(&self, entry: &Entry) -> String {
-        nanos(entry.duration)
-    }
-
-    fn what(&self, entry: &Entry) -> String {
-        let titles = entry.findings.iter().map(|f| &f.title);
-        let all: Vec<&str> = titles.chain(&entry.reasons).map(String::as_str).collect();
-        match all.len() {
-            0..=3 => all.join("; "),
-            n => format!("{}; and {} more", all[..3].join("; "), n - 3),
-        }
     }
 
     /// Returns the points of a sparkline through these values. The line is 90 wide and 18 high, and its vertical axis starts at
@@ -248,4 +229,30 @@ impl Page<'_> {
             .collect();
         Some(points.join(" "))
     }
+}
+
+/// Says how often runs have shown a bug.
+fn rate(row: &Row) -> String {
+    let mut words = format!("{} of {}", row.rate.text(), row.case);
+    if !row.last_seen.faults.is_empty() {
+        words += &format!(", during {}", list(&row.last_seen.faults));
+    }
+    if row.blind > 0 {
+        words += &format!("; {} more could not have shown it", grouped(row.blind));
+    }
+    words
+        + match row.trend {
+            Some(Trend::More) => "; more often lately",
+            Some(Trend::Less) => "; less often lately",
+            None => "",
+        }
+}
+
+fn version(row: &Row) -> Option<String> {
+    row.version.as_ref().map(|v| {
+        format!(
+            "first seen in {}: {}/{} before, {}/{} since; p = {:.3}",
+            v.version, v.before.seen, v.before.of, v.after.seen, v.after.of, v.p
+        )
+    })
 }

@@ -31,20 +31,22 @@ pub fn track_record(board: &Board) -> String {
             faults => format!(" during {}", markdown(&faults.join(", "))),
         };
         page.push_str(&format!(
-            "| {}{faults} ({}) | {} | {} | {} | {} | {} | `schism show {}/{}` |\n",
+            "| {}{faults} ({}) | {} | {} | {} | {} | {} | {} |\n",
             markdown(&row.last_seen.title),
             row.ids(),
             markdown(&row.case),
             seen(&row.first),
             seen(&row.last),
             markdown(&row.rate.text()),
-            if row.open {
+            if row.quiet == 0 {
                 "open"
             } else {
                 "not seen recently"
             },
-            row.shortest.run,
-            row.shortest.number,
+            row.shortest
+                .showing()
+                .map(|it| format!("`{it}`"))
+                .unwrap_or_default(),
         ));
     }
     page

@@ -7,7 +7,8 @@ const show = (from, to) => {
   $("from").value = String(Number(Math.max(0, from).toFixed(9)));
   $("to").value = String(Number(Math.max(0, to).toFixed(9)));
 };
-let after = null, asked = 0, window_ = [0, 1], all = [];
+// While `fitted` is true, the window is that of the events, and does not limit the next ones.
+let after = null, asked = 0, fitted = false, all = [];
 
 const cell = (row, text, className) => {
   const at = make("td", undefined, className);
@@ -34,7 +35,7 @@ const rows = () => {
 };
 
 const tell = (shown, window) => {
-  const parts = [`${count(all.length)} events starting at ${clock(window_[0])}`];
+  const parts = [`${count(all.length)} events starting at ${clock(all.length > 0 ? all[0].time : seconds("from") * 1e9)}`];
   if (shown < all.length) parts.push(`${count(shown)} shown`);
   if (window.next !== null) parts.push("more are available: Next events");
   if (window.unreadable > 0) parts.push(`${count(window.unreadable)} unreadable lines`);
@@ -47,7 +48,8 @@ const tell = (shown, window) => {
 const ask = async (more, first) => {
   const mine = ++asked;
   const [from, to] = [Math.round(seconds("from") * 1e9), Math.round(seconds("to") * 1e9)];
-  const query = new URLSearchParams(first ? { limit: LIMIT } : { from, to, limit: LIMIT });
+  if (!more) fitted = first;
+  const query = new URLSearchParams(fitted ? { limit: LIMIT } : { from, to, limit: LIMIT });
   if (more && after !== null) query.set("after", after);
   say("said", "reading…");
   try {
@@ -59,8 +61,7 @@ const ask = async (more, first) => {
     if (mine !== asked) return;
     all = window.events;
     // Begin at the first events and not at time zero, because the cluster needs some time to start.
-    if (first && all.length > 0) show(all[0].time / 1e9, all[all.length - 1].time / 1e9);
-    window_ = [seconds("from") * 1e9, seconds("to") * 1e9];
+    if (fitted && all.length > 0) show(all[0].time / 1e9, all[all.length - 1].time / 1e9);
     after = window.next;
     $("next").disabled = after === null;
     const shown = rows();
@@ -77,8 +78,8 @@ const ask = async (more, first) => {
 const move = (by, scale) => () => {
   const [from, to] = [seconds("from"), seconds("to")];
   const width = Math.max(1e-6, to - from);
-  const middle = (from + to) / 2 + by * width;
-  show(middle - (width * scale) / 2, middle + (width * scale) / 2);
+  const start = Math.max(0, (from + to) / 2 + by * width - (width * scale) / 2);
+  show(start, start + width * scale);
   ask(false);
 };
 $("earlier").onclick = move(-1, 1);

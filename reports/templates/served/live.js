@@ -77,13 +77,15 @@ const log = (added) => {
   if (following) at.scrollTop = at.scrollHeight;
 };
 
-const glyphs = { pass: "✓ pass: no violation found", fail: "✗ fail", unknown: "? unknown", error: "! error", interrupted: "! interrupted" };
+const glyphs = { pass: "✓ pass: no violation found", fail: "✗ fail", known: "✗ known: the baseline accepts its findings", unknown: "? unknown", error: "! error", interrupted: "! interrupted" };
 const end = (e) => {
   const verdict = $("verdict");
   verdict.dataset.over = "1";
-  verdict.className = `v ${["pass", "fail", "unknown", "error"].includes(e.verdict) ? e.verdict : "unknown"}`;
-  say("verdict", glyphs[e.verdict] || inert(e.verdict, 20));
-  say("phase", "over");
+  // Only the baseline lets a run with a violation exit with 0, or with 3 for a lack of evidence.
+  const word = e.verdict === "fail" ? { 0: "known", 3: "unknown" }[e.exit] || "fail" : e.verdict;
+  verdict.className = `v ${["pass", "fail", "known", "error"].includes(word) ? word : "unknown"}`;
+  say("verdict", glyphs[word] || inert(word, 20));
+  say("phase", e.exit === null ? "over" : `over, exit code ${e.exit}`);
   say("link", "");
   $("done").style.width = "100%";
   if (e.report) {

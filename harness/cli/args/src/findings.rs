@@ -18,7 +18,7 @@ Examples:
     schism repro shrunk.yaml --class stale-read    a file that `schism shrink` wrote
     schism repro latest-fail --write again.yaml    writes the configuration, and runs nothing")]
 pub struct ReproArgs {
-    /// A run, RUN/1 for one of its findings, or a configuration file.
+    /// A run, RUN/1 for one of its findings, a configuration file, or the id of a bug.
     #[arg(allow_hyphen_values = true)]
     pub what: String,
     /// Number of tries.

@@ -60,6 +60,16 @@ pub fn words() -> impl Iterator<Item = String> {
     words.map(|word| files::secrets::text(&passwords::hidden(&word.to_string_lossy())).into_owned())
 }
 
+/// Returns whether a recorded command line is that of a command which repeats a run.
+pub fn makes_tries(words: &[String]) -> bool {
+    let repeats = |word: &str| ["repro", "shrink"].contains(&word);
+    words.iter().any(|it| repeats(it)) && {
+        let lenient = <Cli as clap::CommandFactory>::command().ignore_errors(true);
+        let found = lenient.try_get_matches_from(words);
+        found.is_ok_and(|it| it.subcommand_name().is_some_and(repeats))
+    }
+}
+
 /// The whole command line.
 #[derive(Debug, Parser)]
 #[command(name = "schism", version, about = env!("CARGO_PKG_DESCRIPTION"), help_template = help::overview(), after_help = exit::TABLE, propagate_version = true, usual_first())]
@@ -118,8 +128,12 @@ impl Cli {
     /// Returns the flags that a later command in the same shell needs to find the same runs and the same baseline.
     pub fn places(&self) -> Vec<String> {
         let runs = std::env::var_os("SCHISM_RUNS").unwrap_or(RUNS.into());
+        let served = match &self.command {
+            Command::Serve(args) => args.dir.as_ref(),
+            _ => None,
+        };
         let all = [
-            ("--runs", &self.runs, PathBuf::from(runs)),
+            ("--runs", served.unwrap_or(&self.runs), PathBuf::from(runs)),
             ("--baseline", &self.baseline, BASELINE.into()),
         ];
         let changed = all.into_iter().filter(|(_, given, usual)| *given != usual);

@@ -7,13 +7,13 @@ use cause::Cause;
 use exit::{Exit, Failure};
 use output::terminal::Terminal;
 use reports::{
-    across::{Accepted, Board, Entry, Fingerprint, Index, Row, Seen},
+    across::{Accepted, Entry, Fingerprint, Index, Overview, Seen},
     escape::{PROSE, VALUE, inert},
     hunt::Bug,
 };
 use runner::store::Store;
 use store::{
-    publish::{baseline, baseline::Known, bugs, index, rejudge},
+    publish::{baseline, baseline::Known, bugs, index, overview::Folder, rejudge},
     recorded::{causes, remains::CRASH},
 };
 
@@ -24,7 +24,7 @@ pub(crate) fn accept(args: &AcceptArgs, terminal: &Terminal) -> Result<Exit, Fai
         args,
         terminal,
         known: baseline::read(terminal.baseline())?,
-        recorded: index::read(&store)?,
+        recorded: index::completed(&store, &mut index::Glances::new())?,
         store,
     };
     if args.review {
@@ -32,7 +32,7 @@ pub(crate) fn accept(args: &AcceptArgs, terminal: &Terminal) -> Result<Exit, Fai
     } else {
         let said = match &args.remove {
             Some(id) => editor.remove(&id.parse().map_err(Failure::usage)?)?,
-            None => editor.add()?,
+            None => editor.add(&args.what)?,
         };
         editor.save()?;
         terminal.print(&said);
@@ -60,9 +60,9 @@ impl Editor<'_> {
         baseline::write(self.terminal.baseline(), &self.known)
     }
 
-    /// Returns the index in which each finding has the id of its bug.
-    fn identified(&self) -> Index {
-        bugs::identified(self.recorded.clone(), &self.known)
+    /// Returns the folder of runs under the baseline as it is now.
+    fn overview(&self) -> Result<Overview, Failure> {
+        Ok(Folder::read(&self.store, self.recorded.clone(), &self.known)?.overview)
     }
 
     fn remove(&mut self, id: &Fingerprint) -> Result<String, Failure> {
@@ -76,8 +76,7 @@ impl Editor<'_> {
     }
 
     /// Accepts what the argument names: the bug of a hunt or of a run, all findings of a run, or one of them. Returns what to print.
-    fn add(&mut self) -> Result<String, Failure> {
-        let what = self.args.what.as_str();
+    fn add(&mut self, what: &str) -> Result<String, Failure> {
         if let Some((record, bug)) = hunt::find(what, &self.store, self.terminal) {
             return Ok(self.add_of_hunt(&record.hunt, &bug, record.causes.get(&bug.id)));
         }
@@ -127,10 +126,9 @@ impl Editor<'_> {
                 entry.findings.len()
             )));
         }
-        Ok(chosen
-            .into_iter()
-            .map(|found| self.add_of_run(&entry, found, None))
-            .collect())
+        let each = chosen.into_iter();
+        each.map(|found| self.add_of_run(&entry, found, None))
+            .collect()
     }
 
     fn add_of_hunt(
@@ -139,8 +137,7 @@ impl Editor<'_> {
         bug: &Bug,
         cause: Option<&Cause>,
     ) -> String {
-        let meta = analysis::record::meta(&self.store.root().join(&bug.run));
-        let setup = meta.ok().map(|it| it.setup).filter(|it| !it.is_empty());
+        let setup = bugs::setup_of(bug, &self.recorded);
         for id in [&bug.id]
             .into_iter()
             .chain(bug.also.iter().filter(|_| cause.is_none()))
@@ -179,7 +176,7 @@ impl Editor<'_> {
                 ))
             })
         };
-        let (run, at) = first(&self.identified())
+        let (run, at) = first(&self.overview()?.index)
             .or_else(|| first(&self.recorded))
             .ok_or_else(|| {
                 Failure::usage(format!(
@@ -187,26 +184,17 @@ impl Editor<'_> {
                 ))
             })?;
         let run = self.recorded.entries[run].clone();
-        Ok(self.add_of_run(&run, &run.findings[at], Some(id)))
+        self.add_of_run(&run, &run.findings[at], Some(id))
     }
 
     /// Accepts the bug of a finding. Unless an `id` is given, the entry has the finding's fingerprint, if no other bug has that.
-    fn add_of_run(&mut self, run: &Entry, found: &Seen, id: Option<&Fingerprint>) -> String {
-        let of_folder = || {
-            let folder = self
-                .store
-                .list()
-                .ok()?
-                .into_iter()
-                .find(|it| it.id == run.id)?;
-            bugs::identity(
-                index::glance(&folder)?
-                    .findings
-                    .iter()
-                    .find(|it| it.number == found.number)?,
-            )
-        };
-        let identity = bugs::identity(found).or_else(of_folder);
+    fn add_of_run(
+        &mut self,
+        run: &Entry,
+        found: &Seen,
+        id: Option<&Fingerprint>,
+    ) -> Result<String, Failure> {
+        let identity = bugs::identity(found);
         let mut id = id.unwrap_or(&found.fingerprint).clone();
         while let Some(own) = identity.iter().find(|own| {
             self.known
@@ -229,11 +217,7 @@ impl Editor<'_> {
             .cloned()
             .or(identity.map(|it| it.cause));
         self.enter(entry, cause);
-        let board = Board::new(&self.identified());
-        let told = board
-            .find(&id)
-            .map_or_else(|| format!("{id}  {} ({})", found.title, run.case), told);
-        format!("accepted: {told}\n")
+        Ok(format!("accepted: {}\n", told(&self.overview()?, &id)))
     }
 
     fn enter(&mut self, entry: Accepted, cause: Option<Cause>) {
@@ -264,31 +248,24 @@ impl Editor<'_> {
     ///
     /// Each answer is saved at once. The end of the input counts as `q` (quit).
     fn review(&mut self) -> Result<(), Failure> {
-        let (today, board, terminal) = (
-            baseline::today(),
-            Board::new(&self.identified()),
-            self.terminal,
-        );
+        let (today, all, terminal) = (baseline::today(), self.overview()?, self.terminal);
         let mut answers = std::io::stdin().lock().lines();
         let mut ask = |question: String| -> char {
             terminal.say(&format!("{question} [y/n/q] "));
             let answer = answers.next().and_then(Result::ok).unwrap_or_default();
             answer.trim().chars().next().unwrap_or('q')
         };
-        for row in Vec::from_iter(
-            board
-                .rows
-                .iter()
-                .filter(|it| it.open && self.known.words(it).is_none()),
-        ) {
-            match ask(format!("accept {}?", told(row))) {
-                'y' => self.add_by_id(&row.fingerprint)?,
+        let is_open = |id| all.board.find(id).is_none_or(|it| it.quiet == 0);
+        let failing = all.bugs.iter().filter(|it| it.fails() && it.seen.is_some());
+        for bug in failing.filter(|it| it.gone.is_none() && is_open(&it.id)) {
+            match ask(format!("accept {}?", told(&all, &bug.id))) {
+                'y' => self.add(bug.id.as_str())?,
                 'n' => continue,
                 _ => return Ok(()),
             };
             self.save()?;
         }
-        let stale = self.known.stale(today, &board).into_iter();
+        let stale = self.known.stale(today, &all.board).into_iter();
         for (id, why) in Vec::from_iter(
             stale.map(|(it, why)| (it.fingerprint.clone(), format!("{}: {why}", it.title))),
         ) {
@@ -303,12 +280,10 @@ impl Editor<'_> {
     }
 }
 
-fn told(row: &Row) -> String {
-    format!(
-        "{}  {} ({}), seen in {}",
-        row.fingerprint,
-        row.last_seen.title,
-        row.case,
-        row.rate.text()
-    )
+/// Returns the id and the title of a bug, and its rate if runs have one.
+fn told(all: &Overview, id: &Fingerprint) -> String {
+    let title = all.bug(id).map_or("", |it| &it.title);
+    let row = all.board.find(id).filter(|it| it.rate.of > 0);
+    let rate = row.map(|it| format!(" ({}), seen in {}", it.case, it.rate.text()));
+    format!("{id}  {title}{}", rate.unwrap_or_default())
 }

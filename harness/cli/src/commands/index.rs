@@ -3,22 +3,22 @@
 use args::IndexArgs;
 use exit::{Exit, Failure};
 use output::terminal::Terminal;
-use reports::across::Board;
 use store::publish::{baseline, index};
 
 /// Writes the page and prints its path. With `--track-record`, instead writes a table of what each test case has found.
 pub(crate) fn index(args: &IndexArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let store = terminal.store()?;
-    let index = match args.rebuild {
-        true => index::rebuild(&store)?,
-        false => index::read(&store)?,
-    };
-    if let Some(file) = &args.track_record {
-        return super::track_record::write(file, &args.configs, &index, terminal);
+    if args.rebuild {
+        index::rebuild(&store)?;
     }
-    let known = baseline::read(terminal.baseline())?;
-    let page = index::render(&store, &known)?;
-    let index = store::publish::bugs::identified(index, &known);
+    if let Some(file) = &args.track_record {
+        return super::track_record::write(file, &args.configs, &index::read(&store)?, terminal);
+    }
+    let folder = index::folder(&store, &baseline::read(terminal.baseline())?)?;
+    let (page, all, index) = (folder.write()?, &folder.overview, &folder.overview.index);
+    for note in &all.notes {
+        terminal.say(&format!("⚠ {note}\n"));
+    }
     if index.unreadable > 0 {
         terminal.say(&format!(
             "{} lines of the index are unreadable; rebuild it with `schism index --rebuild`\n",
@@ -26,9 +26,11 @@ pub(crate) fn index(args: &IndexArgs, terminal: &Terminal) -> Result<Exit, Failu
         ));
     }
     terminal.print(&format!(
-        "{} runs, {} findings: {}\n",
+        "{}\n{} hunts, {} runs, {} findings: {}\n",
+        folder.night().headline(),
+        all.hunts.len(),
         index.entries.len(),
-        Board::new(&index).rows.len(),
+        all.bugs.len(),
         page.display()
     ));
     Ok(Exit::Pass)

@@ -78,7 +78,6 @@ pub(crate) fn merge(args: &MergeArgs, terminal: &Terminal) -> Result<Exit, Failu
     for suite in joined.iter().chain(&others) {
         store.write_suite(&suite.suite, suite)?;
     }
-    index::render(&store, &baseline::read(terminal.baseline())?)?;
     let more = match left {
         0 => String::new(),
         n => format!(", {n} skipped (still running, or with an invalid name)"),
@@ -96,6 +95,7 @@ pub(crate) fn merge(args: &MergeArgs, terminal: &Terminal) -> Result<Exit, Failu
     }
     let hunted = !hunts.is_empty();
     hunt::merge(hunts, &store, terminal)?;
+    index::render(&store, &baseline::read(terminal.baseline())?)?;
     if copied + there + left == 0 && !hunted {
         terminal.say("no runs in these folders: nothing was tested\n");
         return Ok(Exit::Unknown);

@@ -7,11 +7,12 @@ use nemesis::Filesystem;
 use output::terminal::Terminal;
 use process::signals::Signals;
 use serde_json::json;
-use store::publish::{bug, rate::Rate, rejudge};
+use store::publish::{baseline, bug, hunts, index, pages, rate::Rate, rejudge};
 
 /// Repeats the run.
 pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failure> {
-    let mut replay = Replay::of(&args.what, args.class.as_deref(), terminal)?;
+    let what = &resolved(&args.what, terminal)?;
+    let mut replay = Replay::of(what, args.class.as_deref(), terminal)?;
     replay.add_sets(&args.set)?;
     if let Some(filesystem) = args.filesystem {
         if !replay.loses_power() {
@@ -100,11 +101,11 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
     if rate.tries > 0
         && args.set.is_empty()
         && !args.first
-        && !std::path::Path::new(&args.what).is_file()
+        && !std::path::Path::new(what).is_file()
         && args.class.is_none()
         && let Ok(dir) = terminal.store()?.resolve(&replay.name)
     {
-        bug::update(&dir, rejudge::split(&args.what).1, learned, terminal);
+        bug::update(&dir, rejudge::split(what).1, learned, terminal);
     }
     if args.json {
         let (low, high) = rate.interval();
@@ -132,4 +133,31 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
         terminal.say("this does not prove that the violation is gone\n");
     }
     Ok(exit)
+}
+
+/// Replaces the id of a bug by the path of its file, or else by its shortest proof.
+fn resolved(what: &str, terminal: &Terminal) -> Result<String, Failure> {
+    let Some(id) = what
+        .parse()
+        .ok()
+        .filter(|_| !std::path::Path::new(what).exists())
+    else {
+        return Ok(what.to_owned());
+    };
+    let store = terminal.store()?;
+    let all = index::folder(&store, &baseline::read(terminal.baseline())?)?.overview;
+    let id = all.bug(&id).map_or(&id, |it| &it.id);
+    let proof = all
+        .board
+        .find(id)
+        .map(|it| &it.shortest)
+        .filter(|it| !it.gone);
+    match (all.bug(id).and_then(|it| it.recipe.as_ref()), proof) {
+        (Some(recipe), _) => Ok(pages::from_here(&hunts::file(&store, id, recipe)?)),
+        (None, Some(proof)) => Ok(format!("{}/{}", proof.run, proof.number)),
+        (None, None) => Err(Failure::usage(format!(
+            "{} has neither a file nor a run of the bug {id}",
+            terminal.runs().display()
+        ))),
+    }
 }

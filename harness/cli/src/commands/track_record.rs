@@ -123,7 +123,7 @@ fn runs_by_version<'a>(case: &Case, index: &'a Index) -> BTreeMap<String, Vec<&'
     let entries: Vec<&Entry> = index
         .entries
         .iter()
-        .filter(|entry| is_of(entry, case))
+        .filter(|entry| !entry.is_try && is_of(entry, case))
         .collect();
     // A run may end with an error before the system reports its version. Such a run is counted under the version that was most
     // recently reported in another run of this case.

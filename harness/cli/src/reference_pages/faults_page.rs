@@ -41,6 +41,17 @@ const FOLDERS: [&str; 3] = [
     "harness/control/src",
 ];
 
+/// Returns the other words by which readers search for a fault.
+fn other_names(kind: Kind) -> Option<&'static str> {
+    match kind {
+        Kind::Partition => Some("a netsplit or a split brain"),
+        Kind::WrongClock => Some("clock skew or clock drift"),
+        Kind::Pause => Some("a process freeze or a GC pause"),
+        Kind::LoseUnsynced => Some("a power loss or a power outage"),
+        _ => None,
+    }
+}
+
 /// The items of source files, each with its file.
 struct Source(Vec<(PathBuf, Item)>);
 
@@ -97,9 +108,10 @@ impl Source {
         let (file, options) = found.unwrap_or_else(|| panic!("{kind} has no struct"));
         let about = kind.about();
         let mut text = format!(
-            "\n## {kind}\n\n{}\n\n- **Needs:** {}.\n- **Verified:** {}.\n- **Healed:** {}.\n- **Excuses:** {}.\n\n\
+            "\n## {kind}\n\n{}{}\n\n- **Needs:** {}.\n- **Verified:** {}.\n- **Healed:** {}.\n- **Excuses:** {}.\n\n\
              | option | value | meaning |\n|---|---|---|\n",
             comment(&options.attrs),
+            other_names(kind).map_or(String::new(), |it| format!(" Also called {it}.")),
             about.needs,
             about.verified,
             about.healed,

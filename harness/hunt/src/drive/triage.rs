@@ -79,7 +79,14 @@ impl Hunter<'_> {
         drop(state);
         self.doing(job, format!("the earlier bug {}", earlier.bug.id));
         let tasks = self.try_earlier(job, place, &earlier);
-        self.state().retrying -= 1;
+        let mut state = self.state();
+        state.retrying -= 1;
+        // The bug keeps its title, whichever harm this try has shown, until experiments say more.
+        let accounts = &mut state.tally.record.hunt.accounts;
+        if let Some(account) = accounts.get_mut(earlier.bug.id.as_str()) {
+            account.sentence.clone_from(&earlier.sentence);
+        }
+        drop(state);
         match tasks {
             Ok(tasks) => tasks
                 .into_iter()

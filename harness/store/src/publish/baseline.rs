@@ -8,12 +8,14 @@ use chrono::NaiveDate;
 use exit::{Exit, Failure};
 use reports::{
     Report, VerdictFile,
-    across::{Accepted, BASELINE_VERSION, Baseline, Board, Fingerprint, Index, Row, Standing},
+    across::{
+        Accepted, BASELINE_VERSION, Baseline, Fingerprint, Index, Outcome, Overview, Standing,
+    },
 };
 use runner::store::Store;
 use serde::{Deserialize, Serialize};
 
-use super::{bugs, index};
+use super::{index, overview::Folder};
 
 /// The baseline, with the causes of those entries that stand for one. Any other entry stands for a symptom.
 #[derive(Default)]
@@ -54,16 +56,6 @@ impl Known {
         });
         causes.retain(|id, _| entries.find(id).is_some());
         self
-    }
-
-    /// Returns the entry of a row of the index in words, if it accepts the row's bug today.
-    pub fn words(&self, row: &Row) -> Option<String> {
-        let is_known = self
-            .standing(&row.fingerprint, today(), Some(row.rate))
-            .is_known();
-        self.find(&row.fingerprint)
-            .filter(|_| is_known)
-            .map(Accepted::words)
     }
 }
 
@@ -124,10 +116,8 @@ pub fn today() -> NaiveDate {
 pub struct Verdict {
     /// One line per finding.
     pub lines: Vec<String>,
-    /// True if there are findings and the baseline accepts all of them.
-    pub(crate) all_known: bool,
-    /// True if a check has reached no verdict.
-    is_undecided: bool,
+    /// What the run amounts to.
+    outcome: Outcome,
     /// True if the baseline has an outdated entry for the run's test case. An entry is outdated if it has expired, or if recent
     /// runs no longer show its finding.
     pub(crate) drifted: bool,
@@ -138,10 +128,10 @@ pub struct Verdict {
 impl Verdict {
     /// Adjusts the exit code of a run. If all findings are accepted, it is that which the run would have without them.
     pub fn apply(&self, exit: Exit) -> Exit {
-        match exit {
-            Exit::Fail if self.all_known && self.is_undecided => Exit::Unknown,
-            Exit::Fail if self.all_known => Exit::Pass,
-            exit => exit,
+        match (exit, self.outcome) {
+            (Exit::Fail, Outcome::Known) => Exit::Pass,
+            (Exit::Fail, Outcome::Unknown | Outcome::Interrupted) => Exit::Unknown,
+            _ => exit,
         }
     }
 
@@ -164,27 +154,23 @@ pub fn look_up(store: &Store, path: &Path, report: &Report) -> Result<Option<Ver
     };
     // The index of runs does not list this run until the run's directory is complete. Add the run here, so that it is included in
     // the rate at which each finding occurs.
-    let others = index::read(store)?.entries;
-    let index = bugs::identified(
-        Index::new(others.into_iter().chain([recorded.clone()])),
-        &baseline,
-    );
+    let others = index::completed(store, &mut index::Glances::new())?.entries;
+    let all = Index::new(others.into_iter().chain([recorded.clone()]));
+    let Overview { index, board, .. } = Folder::read(store, all, &baseline)?.overview;
     let entry = index
         .entries
         .iter()
         .find(|it| it.id == recorded.id)
         .unwrap_or(&recorded);
-    let board = Board::new(&index);
     let today = today();
     let mut lines = Vec::new();
-    let mut all_known = !entry.findings.is_empty();
+    let all_known = !entry.findings.is_empty() && entry.outcome() != Outcome::Fail;
     let mut bugs = BTreeMap::new();
     for found in &entry.findings {
         let print = &found.fingerprint;
         let rate = board.find(print).map(|row| row.rate);
-        let standing = baseline.standing(print, today, rate);
-        all_known &= standing.is_known();
-        bugs.insert(found.number, (print.clone(), standing.is_known()));
+        let standing = baseline.standing_on(&board, print, today);
+        bugs.insert(found.number, (print.clone(), found.is_known));
         let title = &found.title;
         let accepted = baseline.find(print).map(|a| a.words()).unwrap_or_default();
         lines.push(match standing {
@@ -223,8 +209,7 @@ pub fn look_up(store: &Store, path: &Path, report: &Report) -> Result<Option<Ver
     }
     Ok(Some(Verdict {
         lines,
-        all_known,
-        is_undecided: !doubts.is_empty(),
+        outcome: entry.outcome(),
         drifted: !stale.is_empty(),
         bugs,
     }))

@@ -1,7 +1,7 @@
 //! Decides which bug each finding of the index is of. Exit codes, `accept` and the index all rest on this.
 //!
 //! A finding is of an accepted bug if the cause of that bug [explains](Cause::explains) it, wherever it was accepted. Otherwise it is of
-//! the first bug of an earlier run that does. A new bug gets the fingerprint of its first finding as its id.
+//! the first bug of a hunt that does, or else of an earlier run. A new bug gets the fingerprint of its first finding as its id.
 
 #[cfg(test)]
 mod tests;
@@ -9,13 +9,16 @@ mod tests;
 use std::collections::HashMap;
 
 use cause::{Cause, Identity};
-use reports::across::{Entry, Fingerprint, Index, Seen};
+use reports::{
+    across::{Entry, Fingerprint, Index, Seen},
+    hunt::{self, Aliases, Standing},
+};
 use serde::Deserialize as _;
 
-use super::baseline::Known;
+use super::{baseline::Known, hunts::Record};
 
 /// A bug, with the place where it was seen first.
-struct Bug {
+pub(super) struct Bug {
     id: Fingerprint,
     /// A bug without a cause stands for all findings with its id as their fingerprint.
     cause: Option<Cause>,
@@ -48,8 +51,51 @@ pub fn setup(run: &Entry) -> String {
     if is_default { &run.setup } else { &run.case }.clone()
 }
 
+/// Returns the run that shows the bug of a hunt.
+pub fn run_of<'a>(bug: &hunt::Bug, index: &'a Index) -> Option<&'a Entry> {
+    let id = bug.run.rsplit('/').next()?;
+    index.entries.iter().rfind(|it| it.id == id)
+}
+
+/// Returns the setup to which the bug of a hunt is confined.
+pub fn setup_of(bug: &hunt::Bug, index: &Index) -> Option<String> {
+    Some(run_of(bug, index)?.setup.clone()).filter(|it| !it.is_empty())
+}
+
+/// Returns for each entry of these hunts the id of its bug. That is its own, unless a later hunt has joined it with another.
+pub(super) fn joined(records: &[Record], known: &Known) -> Aliases {
+    let mut ids = Aliases::new();
+    for bug in records.iter().rev().flat_map(|it| &it.hunt.bugs) {
+        let id = ids.entry(bug.id.clone()).or_insert(bug.id.clone()).clone();
+        for part in bug.also.iter().filter(|it| known.find(it).is_none()) {
+            ids.entry(part.clone()).or_insert(id.clone());
+        }
+    }
+    ids
+}
+
+/// Returns the bugs of these hunts as `schism accept` would enter them, the latest first.
+pub(super) fn of_hunts(records: &[Record], joined: &Aliases, index: &Index) -> Vec<Bug> {
+    let mut all: Vec<Bug> = Vec::new();
+    for Record { hunt, causes, .. } in records.iter().rev() {
+        for bug in hunt.ranked() {
+            let is_own = joined.get(&bug.id) == Some(&bug.id) && bug.standing == Standing::New;
+            if is_own && causes.contains_key(&bug.id) && all.iter().all(|it| it.id != bug.id) {
+                all.push(Bug {
+                    id: bug.id.clone(),
+                    cause: causes.get(&bug.id).cloned(),
+                    case: hunt.system.clone(),
+                    target: hunt.system.clone(),
+                    setup: setup_of(bug, index),
+                });
+            }
+        }
+    }
+    all
+}
+
 /// Returns the index with the id of each finding's bug in place of its fingerprint.
-pub fn identified(mut index: Index, known: &Known) -> Index {
+pub(super) fn identified(mut index: Index, known: &Known, of_hunts: Vec<Bug>) -> Index {
     let mut bugs = Vec::from_iter(known.findings.iter().map(|it| Bug {
         id: it.fingerprint.clone(),
         cause: known.causes.get(&it.fingerprint).cloned(),
@@ -64,6 +110,11 @@ pub fn identified(mut index: Index, known: &Known) -> Index {
             .is_known()
     });
     let (accepted, mut ids) = (bugs.len(), HashMap::new());
+    bugs.extend(
+        of_hunts
+            .into_iter()
+            .filter(|it| known.find(&it.id).is_none()),
+    );
     for run in &mut index.entries {
         let mut findings = std::mem::take(&mut run.findings);
         // The finding from which others follow founds their bug.

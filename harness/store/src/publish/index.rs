@@ -3,31 +3,29 @@
 //! A failure to write either file only causes a warning, and the run is still completed. Both files can be rebuilt from the run
 //! directories.
 
-use std::path::PathBuf;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+};
 
 use analysis::{long, record, record::Record};
-use campaign::Suite;
 use exit::Failure;
 use reports::{
     FindingEntry, RunMeta, VerdictFile,
-    across::{
-        self, Board, Brief, Campaign, Campaigns, Ending, Entry, Index, MAX_CAMPAIGNS, Row,
-        RunFiles, index_page, track_record,
-    },
-    escape::{VALUE, inert},
+    across::{Brief, Entry, Index, RunFiles},
 };
-use runner::store::{RunDir, RunEntry, Store};
+use runner::store::{RunDir, RunEntry, Store, VERDICT};
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::{baseline::Known, bugs};
+use super::{baseline::Known, overview::Folder};
 use crate::recorded::causes::Scene;
 
 /// The file name of the overview page, which is in the same directory as the index.
 pub const PAGE: &str = "index.html";
 
-/// The file name of the track record, which lists every violation ever found. It is in the same directory as the index.
-const TRACK_RECORD: &str = "TRACK_RECORD.md";
+/// The lines that were read from the folders of runs, by the ids of these.
+pub type Glances = BTreeMap<String, Entry>;
 
 /// Completes a run: writes its verdict, and its line in the index.
 pub fn seal(store: &Store, dir: &RunDir, verdict: &Value) -> Result<(), Failure> {
@@ -54,6 +52,7 @@ fn entry(run: &RunEntry, verdict: &Value, brief: Option<Brief>) -> Option<Entry>
         faults: Vec::new(),
         meta: RunMeta::default(),
     });
+    let is_try = args::makes_tries(&record.meta.argv);
     let mut entry = Entry::new(RunFiles {
         id: &run.id,
         case: &run.case,
@@ -64,6 +63,7 @@ fn entry(run: &RunEntry, verdict: &Value, brief: Option<Brief>) -> Option<Entry>
         spans: &record.faults,
         brief,
     })?;
+    entry.is_try = is_try;
     let findings = Vec::<FindingEntry>::deserialize(&verdict["findings"]).unwrap_or_default();
     if !findings.is_empty() {
         let identities = Scene::read(&run.path).identities(&findings);
@@ -86,13 +86,45 @@ pub fn sealed(run: &RunEntry) -> Option<Entry> {
 }
 
 /// Returns the index line of a completed run without the performance figures, so that the history need not be read.
-pub fn glance(run: &RunEntry) -> Option<Entry> {
+fn glance(run: &RunEntry) -> Option<Entry> {
     entry(run, &record::verdict(&run.path).ok()?, None)
 }
 
 /// Reads the index of all finished runs.
 pub fn read(store: &Store) -> Result<Index, Failure> {
     Ok(Index::parse(&store.index()?))
+}
+
+/// Reads the index, and then the folders of the finished runs for which it has no line, or one of an earlier release. Those in `glances`
+/// are not read again.
+pub fn completed(store: &Store, glances: &mut Glances) -> Result<Index, Failure> {
+    let mut stored = read(store)?;
+    let current = stored.entries.iter().filter(|it| it.exit.is_some());
+    let current = BTreeSet::from_iter(current.map(|it| it.id.as_str()));
+    let runs = store.list_only(|run| {
+        let id = run.file_name().and_then(|name| name.to_str());
+        id.is_some_and(|id| !current.contains(id)) && run.join(VERDICT).is_file()
+    })?;
+    let mut before = std::mem::take(glances);
+    glances.extend(runs.iter().filter_map(|run| {
+        let line = before.remove(&run.id).or_else(|| glance(run))?;
+        Some((run.id.clone(), line))
+    }));
+    stored.entries.iter_mut().for_each(|it| renew(it, glances));
+    Ok(Index {
+        unreadable: stored.unreadable,
+        ..Index::new(glances.values().cloned().chain(stored.entries))
+    })
+}
+
+/// Replaces a line of an earlier release by today's.
+fn renew(line: &mut Entry, glances: &Glances) {
+    if let Some(new) = glances.get(&line.id).filter(|_| line.exit.is_none()) {
+        *line = Entry {
+            brief: line.brief,
+            ..new.clone()
+        };
+    }
 }
 
 /// Rebuilds the index from the run directories.
@@ -119,44 +151,22 @@ pub fn forget(store: &Store, run: &str) -> Result<(), Failure> {
     })?)
 }
 
-/// Returns the newest campaigns, each with its runs. Skips a campaign whose file cannot be read; `schism run --resume` explains
-/// what is wrong with the file.
-pub fn campaigns(store: &Store) -> Result<Campaigns, Failure> {
-    let suites = store.suites()?;
-    let newest = suites
-        .iter()
-        .take(MAX_CAMPAIGNS)
-        .filter_map(|(id, path)| {
-            let suite = Suite::read(path).ok()?;
-            Some(Campaign {
-                id: id.clone(),
-                started: suite.started,
-                shard: suite.shard.map(|shard| inert(&shard, VALUE)),
-                runs: suite.cases.into_iter().map(planned).collect(),
-            })
-        })
-        .collect();
-    Ok(Campaigns {
-        newest,
-        of: suites.len(),
-    })
-}
-
-fn planned(case: campaign::Planned) -> across::Planned {
-    let word = case.verdict.unwrap_or_default();
-    across::Planned {
-        id: case.run,
-        ending: Ending::ALL.into_iter().find(|ending| ending.word() == word),
+/// Reads the whole folder. The lines of earlier releases are replaced in the index, so that their runs are read only once.
+pub fn folder<'a>(store: &'a Store, known: &Known) -> Result<Folder<'a>, Failure> {
+    let mut glances = Glances::new();
+    let index = completed(store, &mut glances)?;
+    if index.unreadable == 0 && glances.values().any(|it| it.exit.is_some()) {
+        // A folder that cannot be written still has an overview.
+        let _ = store.replace_index(|text| {
+            let mut stored = Index::parse(&text);
+            stored.entries.iter_mut().for_each(|it| renew(it, &glances));
+            stored.to_jsonl()
+        });
     }
+    Folder::read(store, index, known)
 }
 
-/// Writes the overview page and the track record.
+/// Writes all pages that show the folder, and returns the path of the index page.
 pub fn render(store: &Store, known: &Known) -> Result<PathBuf, Failure> {
-    let index = Index {
-        campaigns: campaigns(store)?,
-        ..bugs::identified(read(store)?, known)
-    };
-    store.write_text(TRACK_RECORD, &track_record(&Board::new(&index)))?;
-    let page = index_page(&index, &|row: &Row| known.words(row));
-    Ok(store.write_text(PAGE, &page)?)
+    folder(store, known)?.write()
 }

@@ -12,7 +12,7 @@ use serde::Deserialize;
 use workloads::reading::Note;
 
 use crate::{
-    publish::pages,
+    publish::{baseline, index, pages},
     recorded::{causes, logs, together::Parts},
 };
 
@@ -156,6 +156,12 @@ pub fn judge_and_seal(
         Err(failure) => format!("the verdict could not be written: {}", failure.message),
     };
     judged.told.push(said.into());
+    if store.root().join(index::PAGE).exists()
+        && let Err(failure) =
+            baseline::read(terminal.baseline()).and_then(|it| index::render(&store, &it))
+    {
+        ui.warn(&failure.message);
+    }
     Ok(judged)
 }
 

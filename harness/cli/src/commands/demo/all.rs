@@ -14,7 +14,10 @@ use reports::{
     promises::{self, Promise, Promises},
     text,
 };
-use store::publish::pages::{PAGE, from_here};
+use store::publish::{
+    baseline, index,
+    pages::{PAGE, from_here},
+};
 
 use super::{
     calls::{lost_writes, stale_reads},
@@ -61,7 +64,9 @@ pub(super) fn all(stage: &Stage<'_>) -> Result<Exit, Failure> {
     };
     terminal.say("\n");
     terminal.print(&table.text(terminal.report_style()));
-    let page = terminal.store()?.write_text(TABLE, &table.page())?;
+    let store = terminal.store()?;
+    let page = store.write_text(TABLE, &table.page())?;
+    index::render(&store, &baseline::read(terminal.baseline())?)?;
     let cells = table.designs.iter().flat_map(|design| &design.cells);
     let unexpected = cells.filter(|cell| !cell.expected);
     let exit = unexpected.map(|cell| match cell.kept {

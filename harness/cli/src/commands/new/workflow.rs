@@ -13,7 +13,7 @@ use exit::Failure;
 
 use super::{origin, quoted};
 
-/// The workflow for a database `mydb`. The next three constants are the parts of it that are replaced.
+/// The workflow for a database `mydb`. The next constants are the parts of it that are replaced.
 const TEMPLATE: &str = include_str!("../../../../../examples/ci/github.yml");
 const FOLDER: &str = "FOLDER: \"mydb\"";
 const SOURCE: &str = "${{ vars.GET_SCHISM_FROM }}";
@@ -22,6 +22,10 @@ const ALLOWING: &str = "
   # This job starts the containers for itself, so schism may choose faults for them.
   SCHISM_CLUSTER__ALLOW_FAULTS: \"true\"
 jobs:
+";
+const ADAPTER_TEST: &str = "      - name: test the adapter
+        working-directory: ${{ env.FOLDER }}
+        run: exec bash as-root.bash schism adapter test mydb.yaml
 ";
 const NO_DATABASE: &str = "          \
     echo \"::error::this step of the workflow does not build or start the database yet\"\n          exit 1\n";
@@ -52,6 +56,8 @@ pub(super) struct Workflow {
     source: Option<String>,
     /// The commands that build or start the database. `None` if it needs some, but they are not known.
     database: Option<String>,
+    /// The flags with which it tests the adapter. `None` for a built-in client, and for containers, whose addresses only a run finds.
+    adapter_test: Option<String>,
 }
 
 impl Workflow {
@@ -94,7 +100,16 @@ impl Workflow {
             commands.push("echo 'nothing to build or start'".to_owned());
         }
         let folder = parent.strip_prefix(&root).unwrap_or(&parent).join(name);
+        let adapter_test = match (&args.launch, at) {
+            _ if args.client.is_some() || !compose.is_empty() => None,
+            (Some(_), _) => Some(format!(" --lab {}", args.lab.unwrap_or(3))),
+            (None, Some(at)) => shlex::try_quote(&at.to_string())
+                .ok()
+                .map(|it| format!(" --at {it}")),
+            (None, None) => Some(String::new()),
+        };
         Ok(Self {
+            adapter_test,
             name: name.to_owned(),
             database: (!commands.is_empty()).then(|| commands.join("\n")),
             root,
@@ -142,7 +157,10 @@ impl Workflow {
 
     fn text(&self) -> String {
         let folder = format!("FOLDER: {}", quoted(&self.folder.to_string_lossy()));
-        let lines = TEMPLATE.lines().filter(|it| !it.contains("`schism new`"));
+        let test = self.adapter_test.iter();
+        let test = test.map(|flags| format!("{}{flags}\n", ADAPTER_TEST.trim_end()));
+        let template = TEMPLATE.replace(ADAPTER_TEST, &String::from_iter(test));
+        let lines = template.lines().filter(|it| !it.contains("`schism new`"));
         let named = |line: &str| match line.contains(FOLDER) {
             true => line.replace(FOLDER, &folder) + "\n",
             false => line.replace("mydb", &self.name) + "\n",

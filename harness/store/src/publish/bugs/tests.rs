@@ -43,7 +43,7 @@ fn baseline(place: &str, cause: &str) -> Known {
 }
 
 fn ids(known: &Known, runs: impl IntoIterator<Item = Entry>) -> Vec<String> {
-    let runs = identified(Index::new(runs), known).entries;
+    let runs = identified(Index::new(runs), known, Vec::new()).entries;
     runs.iter()
         .map(|it| it.findings[0].fingerprint.to_string())
         .collect()
