@@ -67,6 +67,7 @@ jobs:
           key: schism-mydb-memory-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: schism-mydb-memory-
       # Faults need root. Plain sudo would drop the variables for annotations and the summary, and your secrets.
+      # GitHub shows summaries in the order of their steps, so those of the run and the hunt are left to a later step.
       - name: test the adapter
         working-directory: ${{ env.FOLDER }}
         run: exec bash as-root.bash schism adapter test mydb.yaml
@@ -82,7 +83,9 @@ jobs:
         working-directory: ${{ env.FOLDER }}
         env:
           BUDGET: ${{ inputs.budget || '30m' }}
-        run: exec bash as-root.bash schism hunt --budget "$BUDGET" --ci none
+        run: |
+          export GITHUB_STEP_SUMMARY=/dev/null
+          exec bash as-root.bash schism hunt --budget "$BUDGET"
       - name: undo the faults of a cancelled run
         if: ${{ cancelled() && steps.database.outcome == 'success' }}
         working-directory: ${{ env.FOLDER }}

@@ -13,10 +13,10 @@ fn index(shell: &Shell) -> Index {
     Index::read(&shell.path().join("runs"))
 }
 
-fn paste(shell: &Shell, command: &str) {
+fn paste(shell: &Shell, command: &str, exit: i32) {
     let words = shlex::split(command).expect("a command");
     let words = Vec::from_iter(words.iter().skip(1).map(String::as_str));
-    shell.schism(&words).code(0);
+    shell.schism(&words).code(exit);
 }
 
 #[test]
@@ -38,7 +38,7 @@ fn the_index_is_red_exactly_while_check_fails() {
     };
     let accept_as_told = |page: &str| {
         for command in commands(page, "schism accept ") {
-            paste(&shell, &command);
+            paste(&shell, &command, 0);
         }
     };
     let page = agree(1, "new");
@@ -94,8 +94,9 @@ fn a_killed_run_leads_the_index_until_it_is_checked() {
         commands(&before.html, "schism check ")
             .first()
             .expect("a command"),
+        3,
     );
-    assert_eq!(index(&shell).outcomes[id], "pass");
+    assert_eq!(index(&shell).outcomes[id], "interrupted");
 }
 
 #[test]

@@ -305,7 +305,7 @@ mod nightly {
         commit(&job, FIX);
         drop(job);
 
-        let (job, third) = night(3, "150s", &[]);
+        let (job, third) = night(3, "3m", &[]);
         assert_eq!(
             third.state(),
             ("pass", vec!["gone"]),

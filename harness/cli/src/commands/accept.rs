@@ -153,7 +153,9 @@ impl Editor<'_> {
             Some(it) if it.is_narrow() => {}
             Some(_) => self.terminal.say("this cause is wide: it covers any flaw that does the same harm after such faults\n"),
         }
-        for other in hunt.below(bug) {
+        let all = self.overview().unwrap_or_default();
+        let is_apart = |it: &&Bug| all.bug(&it.id).is_none_or(|it| it.id != bug.id);
+        for other in hunt.below(bug).into_iter().filter(is_apart) {
             self.terminal.say(&format!(
                 "not accepted: {}, which is only perhaps the same\n",
                 other.id

@@ -3,6 +3,7 @@
 use args::IndexArgs;
 use exit::{Exit, Failure};
 use output::terminal::Terminal;
+use reports::number::count;
 use store::publish::{baseline, index};
 
 /// Writes the page and prints its path. With `--track-record`, instead writes a table of what each test case has found.
@@ -26,9 +27,9 @@ pub(crate) fn index(args: &IndexArgs, terminal: &Terminal) -> Result<Exit, Failu
         ));
     }
     terminal.print(&format!(
-        "{}\n{} hunts, {} runs, {} findings: {}\n",
+        "{}\n{}, {} runs, {} findings: {}\n",
         folder.night().headline(),
-        all.hunts.len(),
+        count(all.hunts.len() as u64, "hunt", "hunts"),
         index.entries.len(),
         all.bugs.len(),
         page.display()

@@ -8,7 +8,7 @@ mod tests;
 
 use std::collections::HashMap;
 
-use cause::{Cause, Identity};
+use cause::{Cause, Identity, Likeness};
 use reports::{
     across::{Entry, Fingerprint, Index, Seen},
     hunt::{self, Aliases, Standing},
@@ -62,13 +62,37 @@ pub fn setup_of(bug: &hunt::Bug, index: &Index) -> Option<String> {
     Some(run_of(bug, index)?.setup.clone()).filter(|it| !it.is_empty())
 }
 
-/// Returns for each entry of these hunts the id of its bug. That is its own, unless a later hunt has joined it with another.
+/// Returns for each entry of these hunts the id of its bug. That is its own, unless a later hunt has joined it with another, or the
+/// baseline could not tell it from the entry above it.
 pub(super) fn joined(records: &[Record], known: &Known) -> Aliases {
     let mut ids = Aliases::new();
-    for bug in records.iter().rev().flat_map(|it| &it.hunt.bugs) {
-        let id = ids.entry(bug.id.clone()).or_insert(bug.id.clone()).clone();
-        for part in bug.also.iter().filter(|it| known.find(it).is_none()) {
-            ids.entry(part.clone()).or_insert(id.clone());
+    let mut join = |part: &Fingerprint, whole: &Fingerprint| {
+        let id = ids.entry(whole.clone()).or_insert(whole.clone()).clone();
+        if known.find(part).is_none() {
+            ids.entry(part.clone()).or_insert(id);
+        }
+    };
+    for Record { hunt, causes, .. } in records.iter().rev() {
+        let covers = |whole: &Fingerprint, part: &Fingerprint| {
+            let both = causes.get(whole).zip(causes.get(part));
+            both.is_some_and(|(whole, part)| whole.compare(part, &part.needs) == Likeness::Same)
+        };
+        for bug in &hunt.bugs {
+            let Some(above) = hunt.above(bug) else {
+                continue;
+            };
+            let (part, whole) = match known.find(&bug.id) {
+                Some(_) => (&above.id, &bug.id),
+                None => (&bug.id, &above.id),
+            };
+            if covers(whole, part) {
+                join(part, whole);
+            }
+        }
+        for bug in &hunt.bugs {
+            for part in bug.also.iter().chain([&bug.id]) {
+                join(part, &bug.id);
+            }
         }
     }
     ids
