@@ -144,7 +144,8 @@ impl Bug {
         self.see(hunted.at(entry.first));
         self.hunts.push((hunt.id.clone(), entry.id.clone()));
         self.also.insert(entry.id.clone());
-        self.perhaps = hunt.above(entry).map(|it| hunted.id_of(&it.id).clone());
+        let above = hunt.above(entry).map(|it| hunted.id_of(&it.id));
+        self.perhaps = above.filter(|it| **it != self.id).cloned();
         let is_better = entry.hits > 0 || self.recipe.as_ref().is_none_or(|it| it.hits == 0);
         if is_better {
             hunt.sentence(entry).clone_into(&mut self.title);
