@@ -502,7 +502,7 @@ fn judge_elements(
             let present = element.present.iter().map(|i| &set.reads[*i as usize]);
             let again = present.max_by_key(|read| read.ended);
             let again = again.map_or(by, |read| read.at);
-            findings.add("stale-read", &[by, missing, again], || {
+            findings.add_shown("stale-read", &[by, missing, again], missing, || {
                 let text = format!(
                     "{} {} later process {} read the set{}, and {v} was missing. {} read the set, and it was there.",
                     how_known(),

@@ -88,6 +88,12 @@ pub struct Finding {
     /// What tells the finding from others with its code.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub detail: Option<Detail>,
+    /// The calls that the explanation names T1, T2 and so on.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub named: Vec<Index>,
+    /// The earliest of the violations that `more` counts, if it came before this one. A checker need not set it.
+    #[serde(skip)]
+    pub earliest: Option<Box<Self>>,
 }
 
 impl Finding {
@@ -115,7 +121,26 @@ impl Finding {
             missed: None,
             nodes: Vec::new(),
             detail: None,
+            named: Vec::new(),
+            earliest: None,
         }
+    }
+
+    /// Returns the time at which the harm was seen. The proof may go on, but a fault that began later has not caused the harm.
+    pub fn seen_at(&self) -> Nanos {
+        self.shown_by.map_or(self.until, |_| self.shown_at)
+    }
+
+    /// Adds the earliest violation, unless that is this one.
+    pub(crate) fn preceded_by(self, earliest: Self) -> Self {
+        let earliest = (earliest.witness != self.witness).then(|| Box::new(earliest));
+        Self { earliest, ..self }
+    }
+
+    /// Changes the finding, and its earliest violation likewise.
+    pub(crate) fn amend(&mut self, change: impl Fn(&mut Self)) {
+        change(self);
+        self.earliest.as_deref_mut().into_iter().for_each(change);
     }
 }
 

@@ -341,3 +341,18 @@ fn an_unread_write_may_be_overwritten_by_a_rewrite_of_the_old_value() {
         ",
     );
 }
+
+#[test]
+fn the_earliest_violation_is_kept_beside_the_clearest() {
+    let finding = only_finding(
+        "
+        p0: |--write x 1--| |--write x 2--|
+        p1:                                 |--read x -> 1--| |--read x -> 2--| |--read x -> 1--| |--read x -> 2--|
+        ",
+    );
+    assert_eq!(finding.witness, [0, 2, 8].map(Index));
+    assert_eq!(
+        finding.earliest.expect("an earlier one").witness,
+        [0, 2, 4].map(Index)
+    );
+}

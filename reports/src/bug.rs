@@ -156,7 +156,7 @@ pub fn page(report: &Report, facts: &Facts) -> Option<String> {
         for view in others.iter().take(MAX_OTHERS) {
             out.push_str(&format!(
                 "- {}: {}\n",
-                view.finding.until,
+                view.finding.seen_at(),
                 markdown(&view.finding.title)
             ));
         }
@@ -189,7 +189,7 @@ fn title(report: &Report, facts: &Facts, view: &FindingView) -> String {
 
 /// Returns the section that lists what the last power failures before a finding took.
 fn losses(report: &Report, facts: &Facts, view: &FindingView) -> String {
-    let mut failures = faults_until(report, view.finding.until);
+    let mut failures = faults_until(report, view.finding.seen_at());
     failures.retain(|fault| fault.span.kind == POWER && facts.told.contains_key(&fault.span.id));
     let mut out = String::new();
     for fault in &failures[failures.len().saturating_sub(MAX_FAILURES)..] {
@@ -320,7 +320,7 @@ fn moment(report: &Report, at: Nanos) -> String {
 }
 
 fn steps(report: &Report, facts: &Facts, view: &FindingView) -> String {
-    let (meta, until) = (&report.meta, view.finding.until);
+    let (meta, until) = (&report.meta, view.finding.seen_at());
     let made = count(report.stats.counts.total(), "request", "requests");
     let mut steps = vec![
         format!("Start {} as described above.", markdown(&meta.target)),

@@ -11,7 +11,7 @@ use checkers::{Dependency, Precedence};
 use history::Index;
 
 use crate::{
-    FindingView, OpRow,
+    FindingView, OpRow, abridge,
     escape::markup,
     lanes::short,
     timeline::{Axis, LEFT, RIGHT, WIDTH},
@@ -21,27 +21,32 @@ use crate::{
 pub(crate) const MAX_BOXES: usize = 12;
 const CHAR: f64 = 6.7;
 const LINE: f64 = 16.0;
-const MAX_STEPS: usize = 6;
+const MAX_LINES: usize = 24;
 const GAP: f64 = 58.0;
 
 /// Returns a drawing of the circle of a finding. Returns `None` if there is no circle, if it is too large, or if some of
 /// its calls are missing from `view`.
 pub(crate) fn drawing(view: &FindingView) -> Option<String> {
-    let names = names(view);
-    if view.finding.order.len() < 2 || names.len() > MAX_BOXES || view.missing > 0 {
+    if view.finding.order.len() < 2 || view.rows.len() > MAX_BOXES || view.missing > 0 {
         return None;
     }
     let rows = view.rows.as_slice();
     let axis = Axis::new(rows)?;
-    let (boxes, height) = layout(rows, (&names, view.finding.order.len()), &axis);
+    let (boxes, height) = layout(view, &axis);
     let find = |index: Index| boxes.iter().find(|b| b.index == index.0);
+    let mut taken = Vec::from_iter(boxes.iter().map(|b| [b.x, b.y, b.x + b.width, b.lane]));
     let arrows: Vec<Arrow<'_>> = view
         .finding
         .order
         .iter()
         .enumerate()
         .filter_map(|(nth, step)| {
-            Some(Arrow::new(nth, step, find(step.before)?, find(step.after)?))
+            Some(Arrow::new(
+                nth,
+                step,
+                (find(step.before)?, find(step.after)?),
+                &mut taken,
+            ))
         })
         .collect();
     let number = view.number;
@@ -76,17 +81,6 @@ pub(crate) fn drawing(view: &FindingView) -> Option<String> {
     Some(svg)
 }
 
-/// Returns the index and the name (T1, T2 and so on) of each call in the proof of a finding. The calls of the circle come first,
-/// in the order of the circle. The other calls follow.
-pub(crate) fn names(view: &FindingView) -> Vec<(u32, String)> {
-    let circle: Vec<u32> = view.finding.order.iter().map(|p| p.before.0).collect();
-    let others = view.rows.iter().map(|r| r.index);
-    let others: Vec<u32> = others.filter(|i| !circle.contains(i)).collect();
-    let all = circle.into_iter().chain(others).enumerate();
-    all.map(|(i, index)| (index, format!("T{}", i + 1)))
-        .collect()
-}
-
 struct Transaction {
     index: u32,
     process: u32,
@@ -101,14 +95,12 @@ struct Transaction {
     y: f64,
     width: f64,
     height: f64,
-    in_circle: bool,
+    /// The names of its styles.
+    class: String,
 }
 
-fn layout(
-    rows: &[OpRow],
-    (names, circle): (&[(u32, String)], usize),
-    axis: &Axis,
-) -> (Vec<Transaction>, f64) {
+fn layout(view: &FindingView, axis: &Axis) -> (Vec<Transaction>, f64) {
+    let rows = &view.rows;
     let mut processes: Vec<u32> = Vec::new();
     for row in rows {
         if !processes.contains(&row.process) {
@@ -121,7 +113,7 @@ fn layout(
         let mine: Vec<&OpRow> = rows.iter().filter(|r| r.process == process).collect();
         let mut placed: Vec<Transaction> = mine
             .iter()
-            .map(|row| transaction(row, (names, circle), axis, mine.len()))
+            .map(|row| transaction(row, view, axis, mine.len()))
             .collect();
         // Going from right to left, move each box to the left until it leaves room for the boxes after it.
         let mut free = WIDTH - RIGHT;
@@ -146,33 +138,20 @@ fn layout(
     (boxes, y - GAP + 6.0)
 }
 
-/// Returns the box of a transaction. `of_lane` is the number of boxes in its lane. The first `circle` entries of
-/// `names` belong to the circle.
-fn transaction(
-    row: &OpRow,
-    (names, circle): (&[(u32, String)], usize),
-    axis: &Axis,
-    of_lane: usize,
-) -> Transaction {
-    let most = ((WIDTH - LEFT - RIGHT) / of_lane as f64 / CHAR) as usize;
-    let steps: Vec<&str> = row.text.split(", ").collect();
-    let mut lines: Vec<String> = steps
-        .iter()
-        .take(MAX_STEPS)
-        .map(|s| short(s, most.clamp(8, 34)))
-        .collect();
-    if steps.len() > MAX_STEPS {
-        lines.push(format!("… {} more", steps.len() - MAX_STEPS));
-    }
-    let at = names.iter().position(|(index, _)| *index == row.index);
-    let name = at.map_or(String::new(), |at| names[at].1.clone());
-    let head = format!("{name} · {}", short(&row.node, 9));
+/// Returns the box of a transaction. `of_lane` is the number of boxes in its lane.
+fn transaction(row: &OpRow, view: &FindingView, axis: &Axis, of_lane: usize) -> Transaction {
+    let most = (((WIDTH - LEFT - RIGHT) / of_lane as f64 - 28.0) / CHAR) as usize;
+    let lines = abridge::lines(&row.steps, most.clamp(8, 44), MAX_LINES);
+    let node = (row.node != "?").then(|| short(&row.node, 9));
+    let harm = view.is_wrong(row).then(|| "✗".to_owned());
+    let head = Vec::from_iter([view.name_of(row), node, harm].into_iter().flatten()).join(" · ");
     let longest = lines
         .iter()
         .chain([&head])
         .map(|l| l.chars().count())
         .max()
         .unwrap_or(0);
+    let is_in_circle = view.finding.order.iter().any(|it| it.before.0 == row.index);
     let end = row.end.unwrap_or(row.start);
     let start = axis.x(row.start);
     Transaction {
@@ -187,16 +166,20 @@ fn transaction(
         width: longest as f64 * CHAR + 18.0,
         height: (lines.len() + 1) as f64 * LINE + 10.0,
         lines,
-        in_circle: at.is_some_and(|at| at < circle),
+        class: format!(
+            "txn{}{}",
+            if is_in_circle { "" } else { " aside" },
+            if view.is_wrong(row) { " wrong" } else { "" }
+        ),
     }
 }
 
 impl Transaction {
     fn draw(&self, svg: &mut String) {
         svg.push_str(&format!(
-            "<g class=\"txn{}\"><title>{}</title><rect x=\"{:.1}\" y=\"{:.1}\" width=\"{:.1}\" height=\"{:.1}\" rx=\"6\"/>\
+            "<g class=\"{}\"><title>{}</title><rect x=\"{:.1}\" y=\"{:.1}\" width=\"{:.1}\" height=\"{:.1}\" rx=\"6\"/>\
              <path class=\"bar\" d=\"M{:.1} {:.1}H{:.1}\"/><text class=\"name\" x=\"{:.1}\" y=\"{:.1}\">{}</text>",
-            if self.in_circle { "" } else { " aside" },
+            self.class,
             markup(&self.title),
             self.x,
             self.y,
@@ -236,25 +219,44 @@ struct Arrow<'a> {
 }
 
 impl<'a> Arrow<'a> {
-    fn new(nth: usize, step: &'a Precedence, from: &Transaction, to: &Transaction) -> Self {
+    /// `taken` has the left, top, right and bottom of the boxes and labels so far, which the label must not cover.
+    fn new(
+        nth: usize,
+        step: &'a Precedence,
+        (from, to): (&Transaction, &Transaction),
+        taken: &mut Vec<[f64; 4]>,
+    ) -> Self {
         // Shift the arrows alternately right and left, so that two opposite arrows between the same boxes do not overlap.
         let shift = if nth.is_multiple_of(2) { 26.0 } else { -26.0 };
         let (x1, x2) = (from.middle(shift), to.middle(shift));
-        let across = |y1: f64, y2: f64| {
-            let middle = (y1 + y2) / 2.0;
-            let path =
-                format!("M{x1:.1} {y1:.1}C{x1:.1} {middle:.1} {x2:.1} {middle:.1} {x2:.1} {y2:.1}");
-            (path, ((x1 + x2) / 2.0, middle))
-        };
-        let (path, label) = if from.lane < to.lane {
+        let across = |y1: f64, y2: f64| (y1, y1.midpoint(y2), y2);
+        let (y1, bend, y2) = if from.lane < to.lane {
             across(from.lane + 5.0, to.y - 2.0)
         } else if from.lane > to.lane {
             across(from.y - 2.0, to.lane + 5.0)
         } else {
-            let (y, low) = (from.lane + 5.0, from.lane + 35.0);
-            let path = format!("M{x1:.1} {y:.1}C{x1:.1} {low:.1} {x2:.1} {low:.1} {x2:.1} {y:.1}");
-            (path, ((x1 + x2) / 2.0, y + 22.0))
+            (from.lane + 5.0, from.lane + 35.0, from.lane + 5.0)
         };
+        let path = format!("M{x1:.1} {y1:.1}C{x1:.1} {bend:.1} {x2:.1} {bend:.1} {x2:.1} {y2:.1}");
+        let point = |t: f64| {
+            let (start, end) = ((1.0 - t).powi(3), t.powi(3));
+            let x = x1 + (x2 - x1) * t * t * (3.0 - 2.0 * t);
+            (x, start * y1 + (1.0 - start - end) * bend + end * y2)
+        };
+        let area = |(x, y): (f64, f64)| [x - 20.0, y - 11.0, x + 20.0, y + 11.0];
+        let is_free = |place: &(f64, f64)| {
+            let own = area(*place);
+            taken
+                .iter()
+                .all(|it| own[2] < it[0] || it[2] < own[0] || own[3] < it[1] || it[3] < own[1])
+        };
+        let outwards =
+            (0..48).flat_map(|n| [-1.0, 1.0].map(|side| 0.5 + side * f64::from(n) / 100.0));
+        let label = outwards
+            .map(point)
+            .find(is_free)
+            .unwrap_or_else(|| point(0.5));
+        taken.push(area(label));
         Self {
             nth,
             kind: step.kind,

@@ -46,7 +46,7 @@ pub(crate) fn examine(
     finding: &Finding,
     witness: &[Row<'_>],
     history: Option<&dyn Table>,
-    during: &[During],
+    unconfirmed: Option<&During>,
     meta: &RunMeta,
     timed: bool,
 ) -> Vec<Doubt> {
@@ -90,7 +90,7 @@ pub(crate) fn examine(
     if finding.confidence != "certain" && !finding.confidence.is_empty() {
         doubts.push(Doubt::open(inert(&finding.confidence, VALUE)));
     }
-    if let Some(fault) = during.iter().find(|d| !d.verified) {
+    if let Some(fault) = unconfirmed {
         doubts.push(Doubt::open(format!(
             "{} was not confirmed to take effect, so it may not be the cause",
             fault.label

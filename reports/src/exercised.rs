@@ -26,7 +26,7 @@ pub(crate) fn lines(report: &Report) -> Vec<Doubt> {
         text: format!("{} {what}", grouped(*n)),
     });
     let notes = check.evidence.notes.iter().map(|note| Doubt {
-        settled: true,
+        settled: false,
         text: note.clone(),
     });
     let cause = check.cause.iter().map(|cause| Doubt {

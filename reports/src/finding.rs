@@ -6,7 +6,7 @@ use history::{Key, Nanos, Row, Table};
 use serde::Serialize;
 
 use crate::{
-    Counts, Doubt, FaultView, OutcomeKind, RunMeta, doubt,
+    Counts, Doubt, FaultView, OutcomeKind, RunMeta, abridge, doubt,
     escape::{PROSE, VALUE, inert},
     models::{Family, catalogued, is_about_a_node, known, words},
 };
@@ -22,6 +22,9 @@ pub struct OpRow {
     pub node: String,
     /// The call and its answer, in words: `read 17 → 88`.
     pub text: String,
+    /// In a proof, the parts of that text that matter.
+    #[serde(skip)]
+    pub steps: Vec<String>,
     /// The outcome of the call.
     pub outcome: OutcomeKind,
     /// The reason for a `fail` or `info` outcome; empty for `ok`.
@@ -47,12 +50,21 @@ impl OpRow {
             process: span.process.0,
             node: inert(history.node_name(span), VALUE),
             text: inert(&history.stand_ins().as_edn(&text), VALUE),
+            steps: Vec::new(),
             outcome: OutcomeKind::of(span.outcome),
             reason: inert(&reason, VALUE),
             start: span.start,
             end: span.end,
             timed,
         }
+    }
+
+    /// Adds the steps that matter. They also replace a text that was cut off.
+    fn in_proof(mut self, steps: Vec<String>) -> Self {
+        if self.text.chars().count() > VALUE {
+            self.text = abridge::ends(&steps.join(", "), VALUE);
+        }
+        Self { steps, ..self }
     }
 
     /// Returns the time of the call: `0:31.198–0:31.204`. If the call was never seen to end, `…` replaces the end time.
@@ -93,7 +105,7 @@ pub struct FindingView {
     pub rows: Vec<OpRow>,
     /// The number of the witness's calls that are missing from the history. It is 0 for a correct checker.
     pub missing: u64,
-    /// The faults that may have been in force during the finding.
+    /// The faults that may have been in force between the first call of the proof and the moment at which the harm was seen.
     pub during: Vec<During>,
     /// The reasons to trust or to doubt the finding. A report lists them because the test itself could be wrong. Each reason is
     /// computed from the record of the run.
@@ -146,7 +158,8 @@ impl FindingView {
             .collect();
         let rows: Vec<OpRow> = spans
             .iter()
-            .map(|span| OpRow::new(history, span, timed))
+            .zip(abridge::steps(history, &spans, &finding))
+            .map(|(span, steps)| OpRow::new(history, span, timed).in_proof(steps))
             .collect();
         let mut nodes: Vec<String> = rows
             .iter()
@@ -155,17 +168,27 @@ impl FindingView {
             .collect();
         nodes.sort_unstable();
         nodes.dedup();
+        let (from, seen) = match timed {
+            true => (finding.from, finding.seen_at().max(finding.from)),
+            false => events(&finding, &spans),
+        };
+        let is_recorded = |fault: &FaultView| meta.imported && fault.span.verified.is_none();
         let during: Vec<During> = faults
             .iter()
             .enumerate()
-            .filter(|(_, f)| f.span.overlaps(finding.from, finding.until))
-            .map(|(i, f)| during(i + 1, f, &nodes))
+            .filter(|(_, f)| f.span.overlaps(from, seen))
+            .map(|(i, f)| match is_recorded(f) {
+                true => recorded(i + 1, f, timed),
+                false => during(i + 1, f, &nodes),
+            })
             .collect();
         let doubts = doubt::examine(
             &finding,
             &spans,
             is_whole.then_some(history),
-            &during,
+            during
+                .iter()
+                .find(|it| !it.verified && !is_recorded(&faults[it.number - 1])),
             meta,
             timed,
         );
@@ -213,6 +236,44 @@ impl FindingView {
         };
     }
 
+    /// Returns the name that the explanation has for a call of the proof, such as `T1`.
+    pub(crate) fn name_of(&self, row: &OpRow) -> Option<String> {
+        let Finding { named, order, .. } = &self.finding;
+        // A verdict of an earlier release has only the cycle. The other calls follow it.
+        let cycle = order
+            .iter()
+            .map(|it| it.before)
+            .filter(|_| named.is_empty());
+        let mut all = Vec::from_iter(named.iter().copied().chain(cycle));
+        if named.is_empty() && !order.is_empty() {
+            let others = self
+                .finding
+                .witness
+                .iter()
+                .filter(|it| order.iter().all(|step| step.before != **it));
+            all.extend(others);
+        }
+        Some(format!(
+            "T{}",
+            all.iter().position(|it| it.0 == row.index)? + 1
+        ))
+    }
+
+    /// Returns at most `most` calls of the proof: the first ones, and the one that shows the harm.
+    pub(crate) fn excerpt(&self, most: usize) -> Vec<OpRow> {
+        let mut rows = Vec::from_iter(self.rows.iter().take(most).cloned());
+        let later = self.rows.iter().skip(most).find(|it| self.is_wrong(it));
+        if let Some((last, wrong)) = rows.last_mut().zip(later) {
+            last.clone_from(wrong);
+        }
+        rows
+    }
+
+    /// Returns whether this call of the proof shows the harm.
+    pub(crate) fn is_wrong(&self, row: &OpRow) -> bool {
+        self.finding.shown_by.is_some_and(|it| it.0 == row.index) && !is_about_a_node(&self.finding)
+    }
+
     /// Returns the size of the proof, compared with all calls: `3 calls of 82,114 are enough to prove it`.
     pub fn size(&self, of: Counts) -> String {
         use crate::number::{count, grouped};
@@ -238,11 +299,41 @@ impl FindingView {
     }
 }
 
+/// Returns the first event of a proof and the one that shows the harm, as the faults of a history without times count.
+fn events(finding: &Finding, proof: &[Row<'_>]) -> (Nanos, Nanos) {
+    let shown = proof
+        .iter()
+        .filter(|it| finding.shown_by.is_none_or(|by| by == it.invoked));
+    let last = shown.map(|it| it.completed.unwrap_or(it.invoked)).max();
+    [proof.first().map(|it| it.invoked), last]
+        .map(|it| Nanos(it.map_or(0, |it| it.0.into())))
+        .into()
+}
+
+/// Returns a moment of a fault. In a history without times, it is the index of an event.
+pub(crate) fn moment(at: &Nanos, timed: bool) -> String {
+    match timed {
+        true => at.to_string(),
+        false => format!("event {}", at.0),
+    }
+}
+
+/// Describes a fault of a history file.
+fn recorded(number: usize, fault: &FaultView, timed: bool) -> During {
+    let from = moment(&fault.span.injected.unwrap_or(fault.span.began), timed);
+    During {
+        number,
+        label: fault.label.clone(),
+        verified: false,
+        sentence: format!("{} (injected at {from}, says the history).", fault.label),
+    }
+}
+
 fn when(finding: &Finding, no_fault: bool, timed: bool) -> String {
     if !timed {
         return "The record has no times, only the order of its events.".to_owned();
     }
-    let (from, until) = (finding.from, finding.until);
+    let (from, until) = (finding.from, finding.seen_at().max(finding.from));
     let fault = match no_fault {
         true => ". No fault was active at the time.",
         false => ".",

@@ -1,10 +1,13 @@
 //! What a reader sees first of a finding: one sentence, and what its [picture](crate::picture) needs beyond the report.
 
+use std::collections::BTreeSet;
+
 use history::{Index, Nanos, fault::FaultId};
 
 use crate::{
     FindingView, Report,
     escape::{PROSE, inert},
+    number::list,
 };
 
 /// An explanation with more characters than this becomes a list.
@@ -37,6 +40,47 @@ impl Report {
 }
 
 impl Gist {
+    /// Returns the gist of the earliest finding of a history file, with the faults amid its calls, or else the last one before them.
+    pub fn of_file(report: &Report) -> Option<Self> {
+        let seen = |view: &&FindingView| (view.finding.seen_at(), view.finding.shown_by);
+        let view = report.findings.iter().min_by_key(seen)?;
+        let found = &view.finding;
+        let amid = Vec::from_iter(
+            view.during
+                .iter()
+                .map(|it| &report.faults[it.number - 1].span),
+        );
+        let begun = |at: Nanos| match report.timed {
+            true => at <= found.seen_at(),
+            false => found.witness.first().is_some_and(|it| at.0 <= it.0.into()),
+        };
+        let last = report
+            .faults
+            .iter()
+            .map(|it| &it.span)
+            .rfind(|it| begun(it.began));
+        let (word, faults) = match amid.is_empty() {
+            true => ("after", Vec::from_iter(last)),
+            false => ("during", amid),
+        };
+        let kinds = Vec::from_iter(BTreeSet::from_iter(faults.iter().map(|it| &it.kind)));
+        let when = match (kinds.is_empty(), report.faults.is_empty()) {
+            (true, true) => String::new(),
+            (true, false) => " before the first fault".to_owned(),
+            (false, _) => format!(
+                " {word} the nemesis's {} (not shown to be the cause)",
+                list(&kinds)
+            ),
+        };
+        Some(Self {
+            finding: view.number,
+            sentence: format!("{}{when}.", found.harm.headline(found)),
+            faults: faults.iter().map(|it| (it.id, String::new())).collect(),
+            missed: found.missed.zip(found.shown_by),
+            ..Self::default()
+        })
+    }
+
     pub(crate) fn view<'a>(&self, report: &'a Report) -> Option<&'a FindingView> {
         report.findings.iter().find(|it| it.number == self.finding)
     }

@@ -48,21 +48,26 @@ pub const MAX_PARTITIONS: usize = 50;
 
 /// Returns the page of a run. With a gist, the page begins with that of a finding.
 pub fn page(report: &Report, gist: Option<&Gist>) -> String {
-    let mut bugs = report.bugs();
-    let lead = bugs
+    let (mut all, bugs) = (Vec::from_iter(&report.findings), report.bugs());
+    let lead = all
         .iter()
-        .position(|it| gist.is_some_and(|gist| gist.finding == it.0.number));
+        .position(|it| gist.is_some_and(|gist| gist.finding == it.number));
     if let Some(at @ ..MAX_CARDS) = lead {
-        bugs[..=at].rotate_right(1);
+        all[..=at].rotate_right(1);
     }
+    let echoes = |view: &FindingView| {
+        bugs.iter()
+            .find(|it| it.0.number == view.number)
+            .map(|it| it.1.clone())
+    };
     Page {
         lead: gist,
         picture: gist.and_then(|it| picture::of(it, report)),
         r: report,
-        cards: (bugs.iter().take(MAX_CARDS))
-            .map(|(view, echoes)| card(report, view, echoes.clone()))
+        cards: (all.iter().take(MAX_CARDS))
+            .map(|view| card(report, view, echoes(view).unwrap_or_default()))
             .collect(),
-        rest: bugs.iter().skip(MAX_CARDS).map(|it| it.0).collect(),
+        rest: all.iter().skip(MAX_CARDS).copied().collect(),
         lanes: lanes::drawing(report),
         throughput: charts::throughput(report),
         latency: charts::latency(report),
@@ -118,8 +123,6 @@ struct Card<'a> {
     view: &'a FindingView,
     /// The workload that has shown it, if the run has several.
     workload: Option<&'a str>,
-    /// Whether the timeline has its calls.
-    is_drawn: bool,
     /// The findings of other workloads that are probably the same bug.
     echoes: Vec<&'a FindingView>,
     drawing: Option<String>,
@@ -137,7 +140,6 @@ fn card<'a>(report: &'a Report, view: &'a FindingView, echoes: Vec<&'a FindingVi
     Card {
         view,
         workload,
-        is_drawn: workload.is_none() || workload == report.drawn_workload(),
         echoes,
         circle: circle::drawing(view).filter(|_| report.timed),
         steps: order
@@ -231,6 +233,10 @@ impl Page<'_> {
         nanos(*n)
     }
 
+    fn moment(&self, at: &Nanos) -> String {
+        crate::finding::moment(at, self.r.timed)
+    }
+
     fn started(&self) -> Option<String> {
         self.r
             .meta
@@ -259,15 +265,15 @@ impl Page<'_> {
             ),
             Conclusion::Unknown => "No violation found, but not enough evidence to pass".to_owned(),
             Conclusion::Fail => {
-                let bugs = self.r.bugs();
-                let mut violated: Vec<String> = (bugs.iter())
-                    .map(|it| property::violated(&it.0.finding.property))
+                let all = &self.r.findings;
+                let mut violated: Vec<String> = (all.iter())
+                    .map(|it| property::violated(&it.finding.property))
                     .collect();
                 violated.sort_unstable();
                 violated.dedup();
                 format!(
                     "{}, {}",
-                    count(bugs.len() as u64, "violation", "violations"),
+                    count(all.len() as u64, "violation", "violations"),
                     list(&violated)
                 )
             }
@@ -282,10 +288,10 @@ impl Page<'_> {
     /// Returns sentences that say which consistency models a finding violates or rules out, and which are still possible.
     fn model(&self, view: &FindingView) -> String {
         let property = view.finding.property.as_str();
-        let expected = &self.r.meta.expectation;
+        let mut expected = self.r.meta.expectation.split(crate::together::AND);
         let mut text = property.replace('-', " ");
-        if !expected.is_empty() && expected == property {
-            text.push_str(", as expected of this target");
+        if expected.any(|it| it == property) {
+            text.push_str(", which the system was expected to provide");
         }
         text.push('.');
         let reach = &view.models;
@@ -360,9 +366,30 @@ impl Page<'_> {
         cap::rows(partition)
     }
 
+    /// Returns the workloads whose calls the explorer has, each with its name, its report, and its findings as JSON.
+    fn explored(&self) -> Vec<(&str, &Report, String)> {
+        let is_own = |view: &&FindingView| {
+            self.r
+                .workload_of(view.number)
+                .is_none_or(|it| Some(it) == self.r.drawn_workload())
+        };
+        let own = crate::packed::findings(self.r.findings.iter().filter(is_own));
+        let others = self.r.others.iter().map(|it| {
+            (
+                it.meta.workload.as_str(),
+                it,
+                crate::packed::findings(it.findings.iter()),
+            )
+        });
+        let all = [(self.r.drawn_workload().unwrap_or_default(), self.r, own)]
+            .into_iter()
+            .chain(others);
+        all.filter(|it| !it.1.calls.data.is_empty()).collect()
+    }
+
     /// Returns a note about the calls that the explorer leaves out, or `None` if it has all calls.
-    fn thinned(&self) -> Option<String> {
-        let calls = &self.r.calls;
+    fn thinned(&self, report: &Report) -> Option<String> {
+        let calls = &report.calls;
         let chosen = match self
             .r
             .warnings
@@ -372,13 +399,18 @@ impl Page<'_> {
             true => "those of the findings, the first ones around each fault",
             false => "all that were not ok, all around the findings",
         };
+        let rest = match self.r.meta.imported {
+            true => String::new(),
+            false => format!(
+                " The run's journal has all calls; `schism serve` shows them at history/{}.",
+                self.r.meta.run
+            ),
+        };
         (calls.shown < calls.of).then(|| {
             format!(
-                "Showing {} of {} calls: {chosen}, and an even sample of the others. The run's journal has all calls; \
-                 `schism serve` shows them at history/{}.",
+                "Showing {} of {} calls: {chosen}, and an even sample of the others.{rest}",
                 grouped(calls.shown),
                 grouped(calls.of),
-                self.r.meta.run
             )
         })
     }

@@ -56,7 +56,7 @@ pub(crate) fn drawing(report: &Report) -> String {
     );
     let mut free = 0.0;
     for finding in report.findings.iter().take(crate::html::MAX_CARDS) {
-        let at = x(finding.finding.until);
+        let at = x(finding.finding.seen_at());
         svg.push_str(&format!(
             "<a href=\"#f{0}\"><title>{1}</title><path class=\"marker\" d=\"M{2:.1} 4l6 11h-12z\"/>",
             finding.number,

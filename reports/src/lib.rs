@@ -9,6 +9,7 @@
 //! All text from a system under test may be hostile. It is sanitized when it enters the report ([`escape`]), and escaped again
 //! for each output format, such as HTML. So a mistake in only one of these two steps does no harm.
 
+mod abridge;
 pub mod account;
 pub mod across;
 mod availability;

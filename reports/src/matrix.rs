@@ -4,7 +4,7 @@
 //! A violation appears in the column of every kind of fault that may have been active when the violation happened. It appears in
 //! the column "no fault" only if no fault was active.
 //!
-//! For each type of anomaly, a checker describes only the clearest violation, and merely counts the others. The report does not
+//! For each type of anomaly, a checker describes only the clearest and the earliest violation, and merely counts the others. The report does not
 //! know when those other violations happened, so they could belong in any column. If some violations of a model were only counted,
 //! the model's row therefore shows "unknown" instead of "no violation found".
 
@@ -134,7 +134,9 @@ impl Matrix {
             .map(|model| Row {
                 model: words(model),
                 expected: judged.expected == *model,
-                promised: known.family.implies(&judged.expected, model),
+                // Without a lattice, the rows are the rules that the expected level has had checked.
+                promised: known.family == Family::Others
+                    || known.family.implies(&judged.expected, model),
                 cells: columns
                     .iter()
                     .map(|column| judged.cell(model, column, &kinds))
@@ -152,7 +154,10 @@ const ALL: &str = "whole run";
 fn columns(
     kinds: &BTreeSet<&str>,
     &Known {
-        faults, periods, ..
+        faults,
+        periods,
+        meta,
+        ..
     }: &Known<'_>,
     history: &dyn Table,
 ) -> Vec<Column> {
@@ -167,9 +172,10 @@ fn columns(
     if kinds.is_empty() {
         return vec![whole];
     }
+    let is_timed = history.end() > Nanos(0);
     let windows = |kind: Option<&str>| {
         let of_kind = faults.iter().filter(|f| match kind {
-            Some(kind) => kind == f.span.kind && f.span.took_effect(),
+            Some(kind) => kind == f.span.kind && (f.span.took_effect() || meta.imported),
             None => f.span.overlaps(Nanos(0), Nanos(u64::MAX)),
         });
         merged(of_kind.map(|f| (f.span.began, f.end(Nanos(u64::MAX)))))
@@ -182,8 +188,13 @@ fn columns(
                 .sum();
         }
         let open = history.rows().filter(|call| {
-            let until = call.end.unwrap_or(call.start);
-            let after = windows.partition_point(|w| w.1 < call.start);
+            let (from, until) = match is_timed {
+                true => (call.start, call.end.unwrap_or(call.start)),
+                false => [call.invoked, call.completed.unwrap_or(call.invoked)]
+                    .map(|it| Nanos(it.0.into()))
+                    .into(),
+            };
+            let after = windows.partition_point(|w| w.1 < from);
             windows.get(after).is_some_and(|w| w.0 <= until)
         });
         open.count() as u64

@@ -45,7 +45,7 @@ pub struct RunMeta {
     /// Whether the run was stopped before its end.
     pub interrupted: bool,
     /// Whether the history came from a file. If so, the field `run` names the file. Schism cannot vouch for the clock and
-    /// the connections that were used to record an imported history, and does not know which faults were injected.
+    /// the connections that were used to record an imported history, and knows only the faults that the file records.
     pub imported: bool,
     /// The facts that a reader must know before blaming the target, such as
     /// `reads are serializable, which etcd documents as possibly stale`.

@@ -45,7 +45,7 @@ pub struct Packed {
     pub of: u64,
 }
 
-/// The tables that the columns refer to, and the faults and findings that are drawn beside the calls. This struct is
+/// The tables that the columns refer to, and the faults that are drawn beside the calls. This struct is
 /// embedded in the page as JSON for the page's script, so the field names are kept short.
 #[derive(Serialize)]
 struct Tables<'a> {
@@ -53,7 +53,7 @@ struct Tables<'a> {
     /// The wall clock time when the run's own clock was at zero, in milliseconds since 1970.
     epoch: Option<i64>,
     timed: bool,
-    /// Whether the faults of the run are known. A history from a file does not say which faults there were.
+    /// Whether the faults of the run are known. A history from a file may not say which faults there were.
     faults_known: bool,
     of: u64,
     until: u64,
@@ -62,7 +62,6 @@ struct Tables<'a> {
     keys: Vec<String>,
     reasons: Vec<String>,
     faults: Vec<Fault<'a>>,
-    findings: Vec<Found<'a>>,
 }
 
 #[derive(Serialize)]
@@ -76,13 +75,27 @@ struct Fault<'a> {
     how: String,
 }
 
+/// A finding, for the page's script.
 #[derive(Serialize)]
 struct Found<'a> {
     n: usize,
     title: &'a str,
-    from: u64,
-    until: u64,
+    /// The time at which the harm was seen, and the call that shows it.
+    at: u64,
+    wrong: Option<u32>,
     ops: Vec<u32>,
+}
+
+/// Returns findings as JSON for the page's script. They are not packed with the calls, because they may be numbered anew later.
+pub(crate) fn findings<'a>(all: impl Iterator<Item = &'a FindingView>) -> String {
+    let found = all.take(crate::html::MAX_CARDS).map(|f| Found {
+        n: f.number,
+        title: &f.finding.title,
+        at: f.finding.seen_at().0 / 1000,
+        wrong: f.rows.iter().find(|r| f.is_wrong(r)).map(|r| r.index),
+        ops: f.rows.iter().map(|r| r.index).collect(),
+    });
+    serde_json::to_string(&Vec::from_iter(found)).expect("text and numbers serialize to JSON")
 }
 
 /// The facts about a run that are packed together with its calls.
@@ -199,7 +212,7 @@ impl Columns {
         let words = inert(&history.stand_ins().as_edn(&words), WORDS);
         // If the events have no times, their order takes the place of time.
         let (start, end) = match timed {
-            true => (span.start.0 / 1000, span.end.map(|e| e.0.div_ceil(1000))),
+            true => (span.start.0 / 1000, span.end.map(|e| e.0 / 1000)),
             false => (
                 u64::from(span.invoked.0),
                 span.completed.map(|i| u64::from(i.0)),
@@ -230,7 +243,7 @@ impl Columns {
     }
 
     fn pack(self, history: &dyn Table, beside: &Beside<'_>) -> String {
-        let us = |n: Nanos| n.0 / 1000;
+        let us = |n: Nanos| if beside.timed { n.0 / 1000 } else { n.0 };
         let tables = Tables {
             run: &beside.meta.run,
             epoch: beside.meta.zero.map(|t| t.timestamp_millis()),
@@ -256,19 +269,10 @@ impl Columns {
                     from: us(f.span.began),
                     until: f.span.healed.map(us),
                     seen: f.span.took_effect(),
-                    how: f.verification(),
-                })
-                .collect(),
-            findings: beside
-                .findings
-                .iter()
-                .take(crate::html::MAX_CARDS)
-                .map(|f| Found {
-                    n: f.number,
-                    title: &f.finding.title,
-                    from: us(f.finding.from),
-                    until: us(f.finding.until),
-                    ops: f.rows.iter().map(|r| r.index).collect(),
+                    how: match beside.meta.imported {
+                        true => "says the history".to_owned(),
+                        false => f.verification(),
+                    },
                 })
                 .collect(),
         };

@@ -14,19 +14,22 @@ use crate::{Gist, Report, escape::markup, lanes::short};
 /// The picture of a finding.
 pub(crate) struct Picture {
     pub(crate) svg: String,
+    /// The same as a list, which replaces the drawing on a narrow screen. Each item has the name of its style.
+    pub(crate) events: Vec<(&'static str, String)>,
     /// The sentences below it.
     pub(crate) caption: String,
 }
 
-/// Returns the picture of a gist, unless its run has no nodes, or too many.
+/// Returns the picture of a gist, unless its run has no times, or too many nodes.
 pub(crate) fn of(gist: &Gist, report: &Report) -> Option<Picture> {
     let scene = Scene::of(gist, report)?;
     let layout = Layout::of(&scene);
     let Layout { width, height, .. } = layout;
+    let events = scene.in_words();
     let mut svg = format!(
         "<svg role=\"img\" aria-label=\"{}\" class=\"picture\" style=\"min-width:{:.0}px\" viewBox=\"0 0 {width:.0} {height:.0}\" \
          xmlns=\"http://www.w3.org/2000/svg\">\n",
-        markup(&scene.in_words()),
+        markup(&Vec::from_iter(events.iter().map(|it| it.1.replace('\n', " "))).join("; ")),
         width * 0.72
     );
     lanes(&mut svg, &scene, &layout);
@@ -51,7 +54,11 @@ pub(crate) fn of(gist: &Gist, report: &Report) -> Option<Picture> {
     if scene.left_out > 0 {
         caption += &format!(" Calls and faults left out: {}.", scene.left_out);
     }
-    Some(Picture { svg, caption })
+    Some(Picture {
+        svg,
+        events,
+        caption,
+    })
 }
 
 fn text(svg: &mut String, class: &str, (x, y): (f64, f64), words: &str) {

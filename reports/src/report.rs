@@ -131,6 +131,9 @@ pub struct Report {
     pub calls: Packed,
     /// Whether any event has a time. A history that another program recorded may have no times.
     pub timed: bool,
+    /// Of several workloads, the reports of the further ones that have findings, for their charts and calls.
+    #[serde(skip)]
+    pub others: Vec<Self>,
 }
 
 /// The counts and times that can be computed from the history alone, before any checker has judged it.
@@ -312,6 +315,7 @@ impl Report {
             sides: Vec::new(),
             calls: Packed::default(),
             timed,
+            others: Vec::new(),
             meta,
         };
         report.story = story::paragraph(&report);
@@ -420,7 +424,7 @@ impl Report {
         if !self.findings.is_empty() {
             title.push_str(" — ");
             title.push_str(&crate::number::count(
-                self.bugs().len() as u64,
+                self.findings.len() as u64,
                 "finding",
                 "findings",
             ));

@@ -86,6 +86,10 @@ fn faults(report: &Report) -> Option<String> {
             _ => format!("{kind} × {} of {}", grouped(injected), grouped(planned)),
         })
         .collect();
+    if report.meta.imported {
+        let all = count(n.planned, "fault", "faults");
+        return Some(format!("The history records {all} ({}).", list(&kinds)));
+    }
     let seen = match n.verified {
         _ if n.injected == 0 => String::new(),
         0 if n.planned == 1 => ", without a confirmed effect".to_owned(),
@@ -156,8 +160,8 @@ fn result(report: &Report) -> String {
             format!("No violation was found, but that means little here: {why}.{errors}")
         }
         Conclusion::Fail => {
-            let n = report.bugs().len();
-            let Some(first) = report.findings.first() else {
+            let n = report.findings.len();
+            let Some(first) = report.findings.iter().min_by_key(|it| it.finding.seen_at()) else {
                 return String::new();
             };
             let mut verified = first.during.iter().filter(|d| d.verified);

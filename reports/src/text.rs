@@ -59,7 +59,7 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
         wrap(&mut out, &most, INDENT, style);
     }
     out.push('\n');
-    // An imported history has no HTML report, so its summary has more details.
+    // An imported history has an HTML report only on request, so its summary has more details.
     let file = report.meta.imported;
     if file && !report.meta.expectation.is_empty() {
         row(&mut out, style, "expected", &report.meta.expectation);
@@ -202,7 +202,7 @@ fn headline(out: &mut String, report: &Report, style: Style) {
     out.push_str(&style.ink(Ink::Verdict(report.conclusion), &word));
     out.push_str(&format!("  {}", style.ink(Ink::Bold, &report.case())));
     let mut facts = Vec::new();
-    match report.bugs().len() {
+    match report.findings.len() {
         0 if report.conclusion == Conclusion::Pass => facts.push(format!(
             "no violation found in {}",
             crate::states::tried(report).unwrap_or_else(|| count(

@@ -6,7 +6,9 @@
 
 use history::Nanos;
 
-use crate::{FaultView, FindingView, OpRow, OutcomeKind, escape::markup, lanes::short, number};
+use crate::{
+    FaultView, FindingView, OpRow, OutcomeKind, abridge, escape::markup, lanes::short, number,
+};
 
 pub(crate) const WIDTH: f64 = 860.0;
 pub(crate) const LEFT: f64 = 120.0;
@@ -19,9 +21,9 @@ pub(crate) const MAX_ROWS: usize = 40;
 
 /// Returns a drawing of the calls that prove a finding, or `None` if the finding has no calls.
 pub(crate) fn drawing(view: &FindingView, faults: &[FaultView]) -> Option<String> {
-    let rows = &view.rows[..view.rows.len().min(MAX_ROWS)];
-    let axis = Axis::new(rows)?;
-    let lanes = lanes(rows, &axis);
+    let rows = view.excerpt(MAX_ROWS);
+    let axis = Axis::new(&rows)?;
+    let lanes = lanes(&rows, view, &axis);
     let bands: Vec<&FaultView> = view
         .during
         .iter()
@@ -188,6 +190,7 @@ struct Mark<'a> {
     label: String,
     label_x: f64,
     level: usize,
+    is_wrong: bool,
 }
 
 struct Lane<'a> {
@@ -196,7 +199,7 @@ struct Lane<'a> {
     levels: usize,
 }
 
-fn lanes<'a>(rows: &'a [OpRow], axis: &Axis) -> Vec<Lane<'a>> {
+fn lanes<'a>(rows: &'a [OpRow], view: &FindingView, axis: &Axis) -> Vec<Lane<'a>> {
     let mut lanes: Vec<(u32, Lane<'a>)> = Vec::new();
     for row in rows {
         let from = axis.x(row.start);
@@ -207,7 +210,10 @@ fn lanes<'a>(rows: &'a [OpRow], axis: &Axis) -> Vec<Lane<'a>> {
         let at = match lanes.iter().position(|(p, _)| *p == row.process) {
             Some(at) => at,
             None => {
-                let name = format!("p{} · {}", row.process, short(&row.node, 9));
+                let name = match row.node.as_str() {
+                    "?" => format!("p{}", row.process),
+                    node => format!("p{} · {}", row.process, short(node, 9)),
+                };
                 lanes.push((
                     row.process,
                     Lane {
@@ -219,14 +225,21 @@ fn lanes<'a>(rows: &'a [OpRow], axis: &Axis) -> Vec<Lane<'a>> {
                 lanes.len() - 1
             }
         };
-        lanes[at].1.push(row, from, until);
+        lanes[at].1.push(row, view, from, until);
     }
     lanes.into_iter().map(|(_, lane)| lane).collect()
 }
 
 impl<'a> Lane<'a> {
-    fn push(&mut self, row: &'a OpRow, from: f64, until: f64) {
-        let label = short(&row.text, 40);
+    fn push(&mut self, row: &'a OpRow, view: &FindingView, from: f64, until: f64) {
+        let is_wrong = view.is_wrong(row);
+        let name = view.name_of(row).map(|it| it + ": ").unwrap_or_default();
+        let label = format!(
+            "{}{name}{}",
+            if is_wrong { "✗ " } else { "" },
+            row.steps.join(", ")
+        );
+        let label = abridge::ends(&label, ((WIDTH - LEFT - RIGHT) / CHAR) as usize);
         let width = label.chars().count() as f64 * CHAR;
         let label_x = from.min(WIDTH - RIGHT - width).max(LEFT);
         let free = |level: usize| {
@@ -244,6 +257,7 @@ impl<'a> Lane<'a> {
             label,
             label_x,
             level,
+            is_wrong,
         });
     }
 
@@ -265,7 +279,8 @@ impl<'a> Lane<'a> {
             let title = format!("{} ({}) {}", m.row.text, m.row.outcome.word(), m.row.when());
             let word = m.row.outcome.word();
             svg.push_str(&format!(
-                "<g class=\"op {word}\"><title>{}</title>",
+                "<g class=\"op {word}{}\"><title>{}</title>",
+                if m.is_wrong { " wrong" } else { "" },
                 markup(&title)
             ));
             if m.row.outcome == OutcomeKind::Info || m.row.end.is_none() {
@@ -300,20 +315,25 @@ impl<'a> Lane<'a> {
 }
 
 fn band(svg: &mut String, fault: &FaultView, axis: &Axis, i: usize, bottom: f64) {
-    let from = match axis.pieces.first() {
-        Some(first) if fault.span.began.0 > first.from => axis.x(fault.span.began),
+    let place = |at: Nanos| match axis.pieces.first() {
+        Some(first) if at.0 > first.from => axis.x(at),
         _ => LEFT,
     };
+    let (began, from) = (
+        place(fault.span.began),
+        place(fault.span.injected.unwrap_or(fault.span.began)),
+    );
     let until = match (fault.span.healed, axis.pieces.last()) {
         (Some(healed), Some(last)) if healed.0 < last.until => axis.x(healed),
         _ => WIDTH - RIGHT,
     };
     let y = 4.0 + i as f64 * 18.0;
-    let width = (until - from).max(3.0);
+    let (onset, width) = ((from - began).max(0.0), (until - from).max(3.0));
     let words = format!("{} · {}", short(&fault.label, 64), fault.when());
     let x = (from + 5.0).min(WIDTH - words.chars().count() as f64 * 7.4);
     svg.push_str(&format!(
-        "<g class=\"{5}\"><title>{0}</title><rect class=\"tint\" x=\"{from:.1}\" y=\"{y}\" width=\"{width:.1}\" \
+        "<g class=\"{5}\"><title>{0}</title><rect class=\"onset\" x=\"{began:.1}\" y=\"{y}\" width=\"{onset:.1}\" height=\"{1:.1}\"/>\
+         <rect class=\"tint\" x=\"{from:.1}\" y=\"{y}\" width=\"{width:.1}\" \
          height=\"{1:.1}\"/><rect class=\"edge\" x=\"{from:.1}\" y=\"{y}\" width=\"{width:.1}\" height=\"2\"/>\
          <text x=\"{2:.1}\" y=\"{3}\">{4}</text></g>\n",
         markup(&fault.label),

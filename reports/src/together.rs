@@ -54,8 +54,8 @@ pub fn set_apart(report: &mut Report, shared: &[String], earlier: Option<usize>)
     }
 }
 
-/// Adds the `others` to a report, all after [`set_apart`]. The charts, the
-/// timeline and the tables of consistency and nodes stay those of the report's own workload.
+/// Adds the `others` to a report, all after [`set_apart`]. The tables of consistency and nodes stay those of the report's own workload.
+/// Each other workload with findings keeps its charts and calls.
 pub fn join(report: &mut Report, others: &[&Report], account: Option<&Account>) {
     let each = || [&*report].into_iter().chain(others.iter().copied());
     let stats = sum(each());
@@ -63,6 +63,9 @@ pub fn join(report: &mut Report, others: &[&Report], account: Option<&Account>) 
     for other in others {
         report.findings.extend(other.findings.iter().cloned());
         report.checks.extend(other.checks.iter().cloned());
+        if !other.findings.is_empty() {
+            report.others.push((*other).clone());
+        }
         for warning in &other.warnings {
             if !report.warnings.contains(warning) {
                 report.warnings.push(warning.clone());
@@ -142,7 +145,7 @@ impl Report {
         own.workload.as_deref()
     }
 
-    /// Returns the workload whose calls are drawn, if the run has several.
+    /// Returns the first workload whose calls are drawn, if the run has several.
     pub(crate) fn drawn_workload(&self) -> Option<&str> {
         self.checks.iter().find_map(|it| it.workload.as_deref())
     }
@@ -171,7 +174,7 @@ impl Report {
     }
 
     /// Returns the findings that are told in full, each with the later ones that are probably the same bug: those of other workloads
-    /// that overlap it or share a fault with it. Documented behaviour is never taken for a bug, nor the reverse.
+    /// with the same harm that overlap it or share a fault with it. Documented behaviour is never taken for a bug, nor the reverse.
     pub fn bugs(&self) -> Vec<(&FindingView, Vec<&FindingView>)> {
         let is_documented = |view: &FindingView| {
             view.doubts
@@ -187,6 +190,7 @@ impl Report {
             self.workload_of(first.number)
                 .zip(self.workload_of(later.number))
                 .is_some_and(|(one, other)| one != other)
+                && one.harm == other.harm
                 && is_documented(first) == is_documented(later)
                 && (one.from <= other.until && other.from <= one.until || shares_a_fault())
         };

@@ -76,7 +76,7 @@ impl<'a> Told<'a> {
     /// Returns the number of violations that were found.
     pub fn findings(self) -> usize {
         match self {
-            Self::Judged(report) => report.bugs().len(),
+            Self::Judged(report) => report.findings.len(),
             Self::Broken(_) => 0,
         }
     }

@@ -2,6 +2,12 @@
 //! next. A page must not say anything untrue. Pages about etcd are tested in `tests/targets`. Pages for runs with a million calls,
 //! and for simulated stores, are tested in `reports/tests/browser`.
 
+#[path = "../../reports/tests/browser/chromium.rs"]
+#[allow(clippy::duplicate_mod, reason = "the tests of `serve` have their own")]
+mod chromium;
+mod earliest;
+mod read_back;
+
 use std::{net::TcpListener, time::Duration};
 
 use page::Page;

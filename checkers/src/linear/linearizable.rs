@@ -12,7 +12,7 @@ use history::{History, Register};
 use rayon::prelude::*;
 
 use super::{
-    Certificate, Judge, Refusal, brute,
+    Certificate, Judge, NEVER, Refusal, brute,
     certificate::{self, Order, Placed},
     explain::{self, Told},
     linearizable_as::shared,
@@ -65,6 +65,8 @@ struct Judged {
     info: u64,
     zones: bool,
     findings: Vec<Told>,
+    /// The first event after which the calls have no legal order, with the proof.
+    earliest: Option<(u32, Told)>,
     more: u64,
     /// The reason why there is no verdict on the key.
     gave_up: Option<Cause>,
@@ -79,7 +81,7 @@ impl Judged {
         register: &Register1,
         witness: &[Op],
         minimal: bool,
-    ) {
+    ) -> Option<Told> {
         let alone = part(register, witness);
         if witness.len() <= ORACLE && brute::linearizable(&problem(&alone, &alone.ops)) {
             self.gave_up = Some(Cause {
@@ -90,11 +92,10 @@ impl Judged {
                 ),
                 ..Cause::of("checker/disagreement")
             });
-            return;
+            return None;
         }
         let witness = shrink::alone(register, witness);
-        self.findings
-            .push(explain::tell(history, register, &witness, minimal));
+        Some(explain::tell(history, register, &witness, minimal))
     }
 }
 
@@ -166,6 +167,7 @@ fn judge(history: &History<Register>, register: &Register1, budget: Budget) -> J
         info: count(Op::is_info),
         zones: register.distinct,
         findings: Vec::new(),
+        earliest: None,
         more: 0,
         gave_up: None,
     };
@@ -189,12 +191,54 @@ fn judge_by_zones(history: &History<Register>, register: &Register1, judged: &mu
         }
         let ops = with_makers(register, &makers, &conflict.ops);
         effort += ops.len();
-        // Build a small register with only the values of these ops, since the whole register may have very many values.
-        let few = part(register, &ops);
-        let fails = |ops: &[Op]| judge_part(&part(&few, ops), Budget::default()) == Some(false);
-        let witness = shrink(&few, &few.ops, super::NEVER, fails);
-        judged.accuse(history, register, &restored(&ops, &witness), true);
+        let told = judged.accuse(history, register, &reduced(register, &ops), true);
+        judged.findings.extend(told);
     }
+    if !conflicts.is_empty()
+        && let Some((event, calls)) = first_conflict(register)
+    {
+        let witness = reduced(register, &with_makers(register, &makers, &calls));
+        let told = judged.accuse(history, register, &witness, true);
+        judged.earliest = told.map(|told| (event, told));
+    }
+}
+
+/// Returns the witness among the ops of a conflict.
+fn reduced(register: &Register1, ops: &[Op]) -> Vec<Op> {
+    // Build a small register with only the values of these ops, since the whole register may have very many values.
+    let few = part(register, ops);
+    let fails = |ops: &[Op]| judge_part(&part(&few, ops), Budget::default()) == Some(false);
+    restored(ops, &shrink(&few, &few.ops, NEVER, fails))
+}
+
+/// Returns the first event after which the calls so far have no legal order, and the positions of the ops in a conflict among them.
+/// A call that is still open counts as one of unknown outcome.
+fn first_conflict(register: &Register1) -> Option<(u32, Vec<u32>)> {
+    let conflict_until = |event: u32| {
+        let begun = (0..)
+            .zip(&register.ops)
+            .take_while(|(_, op)| op.start < event);
+        let known = begun.filter_map(|(at, op): (u32, &Op)| match op.end <= event {
+            true => Some((at, *op)),
+            false => op.mutates().then_some((at, Op { end: NEVER, ..*op })),
+        });
+        let (places, ops): (Vec<u32>, Vec<Op>) = known.unzip();
+        let conflicts = zones::conflicts(register, &ops).into_iter();
+        let least = conflicts.min_by_key(|conflict| conflict.ops.len())?;
+        Some(Vec::from_iter(
+            least.ops.iter().map(|at| places[*at as usize]),
+        ))
+    };
+    let mut ends = Vec::from_iter(
+        register
+            .ops
+            .iter()
+            .map(|op| op.end)
+            .filter(|end| *end != NEVER),
+    );
+    ends.sort_unstable();
+    let event = *ends.get(ends.partition_point(|end| conflict_until(*end).is_none()))?;
+    Some((event, conflict_until(event)?))
 }
 
 /// Returns the original form of each op in the witness, taken from `ops`. The witness itself has modified ops: the reduction
@@ -274,7 +318,10 @@ fn judge_by_search(
         }
     }
     if let Some(witness) = witness {
-        judged.accuse(history, register, &witness, !gave_up.get());
+        let told = judged.accuse(history, register, &witness, !gave_up.get());
+        let ends = witness.iter().filter(|op| !op.is_info()).map(|op| op.end);
+        judged.earliest = ends.max().zip(told.clone());
+        judged.findings.extend(told);
     }
 }
 
@@ -358,11 +405,14 @@ fn is_wiped(judged: &[Judged]) -> bool {
     keys.len() >= WIPED_KEYS && keys.iter().all(|wiped| *wiped)
 }
 
-/// Combines the conclusions about all keys into one verdict, with the clearest finding of each kind.
+/// Combines the conclusions about all keys into one verdict, with the clearest finding of each kind, and the earliest of all.
 fn conclude(mut judged: Vec<Judged>) -> Verdict {
     let wiped = is_wiped(&judged);
     if wiped {
-        let findings = judged.iter_mut().flat_map(|j| &mut j.findings);
+        let findings = judged.iter_mut().flat_map(|j| {
+            let earliest = j.earliest.as_mut().map(|it| &mut it.1);
+            j.findings.iter_mut().chain(earliest)
+        });
         for told in findings.filter(|told| told.wiped == Some(true)) {
             told.call_it_lost();
         }
@@ -391,6 +441,13 @@ fn conclude(mut judged: Vec<Judged>) -> Verdict {
     let mut findings: Vec<Finding> = clearest.into_iter().map(counted).collect();
     findings.sort_by(|a, b| (b.more, &a.code).cmp(&(a.more, &b.code)));
     findings.sort_by_key(|finding| wiped && finding.code != "lost-write");
+    let earliest = judged.iter_mut().filter_map(|j| j.earliest.take());
+    if let Some((_, Told { finding: first, .. })) = earliest.min_by_key(|it| it.0) {
+        let alike = findings.iter().position(|it| it.code == first.code);
+        if let Some(finding) = findings.get_mut(alike.unwrap_or(0)) {
+            *finding = finding.clone().preceded_by(first);
+        }
+    }
     let unexplained: u64 = judged.iter().map(|j| j.more).sum();
     if let Some(most) = findings.first_mut() {
         most.more += unexplained;

@@ -193,9 +193,8 @@ fn judge<M: Object>(
 /// whose proof (its `witness`) has the fewest calls.
 fn conclude<O: Codec>(history: &History<O>, judged: Vec<Judged>) -> Verdict {
     let objects = judged.len() as u64;
-    let mut found: Option<Finding> = None;
+    let mut found: Vec<Finding> = Vec::new();
     let mut gave_up: Option<(Cause, u64)> = None;
-    let mut impossible = 0;
     for one in judged {
         match one {
             Judged::Ordered => {}
@@ -203,22 +202,15 @@ fn conclude<O: Codec>(history: &History<O>, judged: Vec<Judged>) -> Verdict {
                 None => gave_up = Some((cause, 0)),
                 Some((_, others)) => *others += 1,
             },
-            Judged::Impossible(finding) => {
-                impossible += 1;
-                let clarity = |f: &Finding| (f.witness.len(), f.until);
-                if found
-                    .as_ref()
-                    .is_none_or(|f| clarity(&finding) < clarity(f))
-                {
-                    found = Some(*finding);
-                }
-            }
+            Judged::Impossible(finding) => found.push(*finding),
         }
     }
-    if let Some(finding) = found {
+    let clearest = found.iter().min_by_key(|it| (it.witness.len(), it.until));
+    let earliest = found.iter().min_by_key(|it| (it.until, it.witness.last()));
+    if let Some((clearest, earliest)) = clearest.zip(earliest) {
         return Verdict::Fail(vec![Finding {
-            more: impossible - 1,
-            ..finding
+            more: found.len() as u64 - 1,
+            ..clearest.clone().preceded_by(earliest.clone())
         }]);
     }
     if let Some((cause, others)) = gave_up {

@@ -28,6 +28,8 @@ pub(super) struct Cycle {
     pub(super) edges: Vec<(u32, u32, Label)>,
     /// The number of other components with a cycle of this class.
     pub(super) more: u64,
+    /// The edges of the earliest cycle among them, if that came before this one.
+    pub(super) earliest: Option<Vec<(u32, u32, Label)>>,
 }
 
 /// The cycles that were found, and the classes whose search was not completed.
@@ -111,6 +113,7 @@ pub(super) fn search_through(
                         anomaly: classify(&edges, &certain),
                         edges,
                         more: 0,
+                        earliest: None,
                     });
                 }
             }
@@ -126,15 +129,21 @@ pub(super) fn search_through(
 
 impl Cycles {
     fn add(&mut self, cycle: Cycle) {
-        let rank = |c: &Cycle| (c.edges.len(), c.edges.iter().map(|e| e.0).max());
+        let last = |edges: &[(u32, u32, Label)]| edges.iter().map(|e| e.0).max();
+        let rank = |c: &Cycle| (c.edges.len(), last(&c.edges));
         match self.found.iter_mut().find(|c| c.anomaly == cycle.anomaly) {
             None => self.found.push(cycle),
             Some(best) => {
                 let more = best.more + 1;
+                let mut earliest = best.earliest.take().unwrap_or_else(|| best.edges.clone());
+                if last(&cycle.edges) < last(&earliest) {
+                    earliest.clone_from(&cycle.edges);
+                }
                 if rank(&cycle) < rank(best) {
                     *best = cycle;
                 }
                 best.more = more;
+                best.earliest = (earliest != best.edges).then_some(earliest);
             }
         }
     }

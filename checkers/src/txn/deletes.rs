@@ -62,8 +62,10 @@ impl Checker<Txn> for WithDeletes {
         let mut verdict = Search::new(&*self.0, history, budget).verdict();
         if let Verdict::Fail(findings) = &mut verdict {
             for finding in findings {
-                let reasons = finding.order.iter_mut().map(|edge| &mut edge.because);
-                reasons.chain([&mut finding.explanation]).for_each(show_nil);
+                finding.amend(|it| {
+                    let reasons = it.order.iter_mut().map(|edge| &mut edge.because);
+                    reasons.chain([&mut it.explanation]).for_each(show_nil);
+                });
             }
         }
         verdict
@@ -354,6 +356,7 @@ impl<'a> Search<'a> {
             confidence: "certain; the kind of anomaly depends on which deletes were read"
                 .to_owned(),
             more: 0,
+            earliest: None,
             ..finding
         }
     }

@@ -22,6 +22,25 @@ fn rotated(edges: &[(u32, u32, Label)]) -> Vec<(u32, u32, Label)> {
     edges
 }
 
+/// Returns the transactions whose reads show an anomaly. The others have only written what these saw or missed.
+fn readers(shows: &Shows) -> Vec<u32> {
+    match shows {
+        Shows::Incident(incident) => match incident.anomaly {
+            Anomaly::GarbageRead | Anomaly::IncompatibleOrder | Anomaly::LostUpdate => {
+                incident.txns.to_vec()
+            }
+            _ => Vec::from_iter(incident.txns.last().copied()),
+        },
+        Shows::Cycle(edges) => edges
+            .iter()
+            .filter(|edge| edge.2.is_rw())
+            .map(|edge| edge.0)
+            .collect(),
+        Shows::Breach(breach) => breach.readers(),
+        Shows::Disorder(_) => Vec::new(),
+    }
+}
+
 /// At most this many steps of a cycle are described.
 const STEPS: usize = 12;
 /// At most this many transactions are described in full.
@@ -55,6 +74,15 @@ impl Explainer<'_> {
         };
         finding.minimal = minimal;
         finding.more = more;
+        let readers = readers(&witness.shows).into_iter();
+        let last = readers
+            .filter(|txn| self.table.fate(*txn) == Fate::Ok)
+            .map(|txn| self.table.span(txn))
+            .max_by_key(|it| it.completed);
+        if let Some(reader) = last {
+            (finding.shown_by, finding.shown_at) =
+                (Some(reader.invoked), reader.end.unwrap_or(reader.start));
+        }
         finding
     }
 
@@ -197,6 +225,7 @@ impl Explainer<'_> {
             property: excluders.first().copied().unwrap_or_default().to_owned(),
             explanation: format!("{} {what}", who.join(" ")),
             witness,
+            named: spans().map(|span| span.invoked).collect(),
             from: spans().map(|span| span.start).min().unwrap_or_default(),
             until: spans()
                 .filter_map(|span| span.end)

@@ -10,7 +10,7 @@ use super::{
     cycles::{self, Cycles},
     explain::Explainer,
     fractured::{self, Versions},
-    graph::Graph,
+    graph::{Graph, Label},
     incident::{HUB, Incidents, Part},
     order,
     orders::{self, Disorders},
@@ -266,11 +266,19 @@ impl Isolation {
             (incident.anomaly, teller.tell(&witness, minimal, *more))
         });
         let cycled = cycles.found.iter().map(|cycle| {
-            let core: Vec<u32> = cycle.edges.iter().map(|edge| edge.0).collect();
-            let witness = smallest(cycle.anomaly, &core);
-            let minimal = witness.is_some();
-            let witness = witness.unwrap_or_else(|| Witness::cycle(&cycle.edges));
-            (cycle.anomaly, teller.tell(&witness, minimal, cycle.more))
+            let tell = |edges: &[(u32, u32, Label)], more| {
+                let core: Vec<u32> = edges.iter().map(|edge| edge.0).collect();
+                let witness = smallest(cycle.anomaly, &core);
+                let minimal = witness.is_some();
+                teller.tell(
+                    &witness.unwrap_or_else(|| Witness::cycle(edges)),
+                    minimal,
+                    more,
+                )
+            };
+            let mut finding = tell(&cycle.edges, cycle.more);
+            finding.earliest = (cycle.earliest.as_ref()).map(|edges| Box::new(tell(edges, 0)));
+            (cycle.anomaly, finding)
         });
         let viewed = survey.breaches.iter().map(|breach| {
             let anomaly = Anomaly::View(breach.view);
@@ -390,7 +398,7 @@ impl Judgement {
     /// Returns the verdict about a level.
     pub fn verdict(&self, expected: Level) -> Verdict {
         let excluded = |found: &&Found| found.anomaly.excluded_by(expected);
-        let findings: Vec<Finding> = self
+        let mut findings: Vec<Finding> = self
             .found
             .iter()
             .filter(excluded)
@@ -400,9 +408,8 @@ impl Judgement {
                 finding
             })
             .collect();
-        if let [first, ..] = findings.as_slice() {
-            let mut findings = findings.clone();
-            findings[0].explanation = format!("{} {}", first.explanation, self.levels());
+        if let Some(first) = findings.first_mut() {
+            first.amend(|it| it.explanation += &format!(" {}", self.levels()));
             return Verdict::Fail(findings);
         }
         let unknown = |code: &str, text: String, remedy: &str| {

@@ -7,16 +7,20 @@
 pub(crate) mod bound;
 mod completion;
 mod demands;
+mod earliest;
 mod messages;
 
-use std::time::{Duration, Instant};
+use std::{
+    collections::HashSet,
+    time::{Duration, Instant},
+};
 
 use checkers::{
     Available, Budget, Cause, Check, Checker, Classified, Coverage, Finding, OF_EVERY_RUN, Stats,
     TableChecker, Verdict, cap::Cap, caveat::Scene, health::Intact, offsets::Offsets,
 };
 use clients::{FinalReads, windowed::WindowedResult};
-use history::{History, Index, Operation, fault::FaultSpan, ops::Set};
+use history::{History, Index, Operation, Table, fault::FaultSpan, ops::Set};
 use reports::{
     NodeLog, Report, RunMeta, Summary,
     account::{self, Account, Sort, State},
@@ -55,6 +59,8 @@ pub struct RunRecord {
     pub sifted: WindowedResult,
     /// An event whose call, with those around it, must be in the history even if the run is long.
     pub focus: Option<u64>,
+    /// The witnesses of the findings in the run's verdict, if it has one already. [`run`](crate::run) reads them.
+    pub stored_proofs: Vec<Vec<Index>>,
 }
 
 /// How the checks of every run apply to a kind of history.
@@ -84,6 +90,8 @@ pub struct Case<'a> {
     pub(crate) checkers: &'a dyn Checkers,
     pub(crate) rules: Rules,
     pub(crate) long: Option<&'a Long>,
+    /// The faults in a history file. The report shows them, but they decide no verdict.
+    pub(crate) nemesis: &'a [FaultSpan],
 }
 
 /// The description that a checker gives of itself.
@@ -124,7 +132,7 @@ pub(crate) fn of_every_run() -> Vec<About> {
 }
 
 /// Checks a history with the workload's checkers, and with those that apply to every run. `of_runs` applies only if the history is that
-/// of a run. For a history imported from another tool, only the calls are checked, because the faults and phases are unknown.
+/// of a run. For a history imported from another tool, only the calls are checked, because no probe has confirmed its faults, and its phases are unknown.
 pub(crate) fn judge(case: &Case<'_>, of_runs: OfRuns<'_>, ask: &Ask) -> Report {
     let (circumstances, budget) = (&ask.circumstances, ask.budget);
     let meta = &circumstances.meta;
@@ -218,6 +226,7 @@ impl Judge<'_> {
             stats,
             summary,
         } = self.pass_over_calls(nodes.may_be_down);
+        earliest::prove(&mut checks, self.case.calls, self.circumstances, self.scene);
         let mut account = health.account.clone().unwrap_or_default();
         if let Some(own) = checks.first() {
             let by = format!("judged by {}", own.name);
@@ -397,14 +406,21 @@ impl Judge<'_> {
         }
         let summary = results.summary.with_groups(health.quorums());
         let measures = crate::measures::of(sets, summary.stats().counts.total(), meta, messages);
+        let keys = meta
+            .keys
+            .filter(|_| long.is_none())
+            .and_then(|_| keys(calls.table));
         let mut report = Report::summarized(
-            meta.clone(),
+            RunMeta {
+                keys,
+                ..meta.clone()
+            },
             calls.table,
             results.checks,
-            faults.clone(),
+            [faults, self.case.nemesis].concat(),
             summary,
         );
-        // `with_calls` copies all calls into the report. Only the HTML page needs them, and an imported history gets no HTML page.
+        // `with_calls` copies all calls into the report. Only the HTML page needs them, which an imported history gets only on request.
         if !meta.imported {
             report = report.with_calls(calls.table);
         }
@@ -433,6 +449,12 @@ fn summarize(case: &Case<'_>, meta: &RunMeta) -> Summary {
         Some(long) => long.summary.clone(),
         None => Summary::new(meta, case.calls.table),
     }
+}
+
+/// Returns the number of keys that the calls have used, if each call is about one.
+fn keys(calls: &dyn Table) -> Option<u64> {
+    let keys: Option<HashSet<_>> = calls.rows().map(|it| it.call.key()).collect();
+    keys.map(|all| all.len() as u64)
 }
 
 /// Returns the findings of all checks.

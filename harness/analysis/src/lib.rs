@@ -379,6 +379,7 @@ pub fn run(dir: &Path, own: &Path, circumstances: RunRecord) -> Result<Judged, F
 
 fn run_here(dir: &Path, own: &Path, mut circumstances: RunRecord) -> Result<Judged, Failure> {
     circumstances.crashes = crashes::Tally::read(dir);
+    circumstances.stored_proofs = record::proofs(dir);
     let subject = named(&circumstances.meta.workload)?;
     let expect = subject.expectation(Some(&circumstances.meta.expectation))?;
     let ask = Ask {

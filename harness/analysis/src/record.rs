@@ -7,7 +7,10 @@ use std::{
 };
 
 use exit::Failure;
-use history::fault::{FaultEvent, FaultSpan};
+use history::{
+    Index,
+    fault::{FaultEvent, FaultSpan},
+};
 use reports::{RunMeta, across::Numbers};
 use runner::store::{HISTORY, META, VERDICT};
 use serde::de::DeserializeOwned;
@@ -105,6 +108,15 @@ pub fn verdict(dir: &Path) -> Result<Value, Failure> {
     let mut verdict = json(&dir.join(VERDICT))?;
     migrate::verdict(&mut verdict, dir);
     Ok(verdict)
+}
+
+/// Returns the witnesses of the findings in the verdict of a run, if it has one.
+pub(crate) fn proofs(dir: &Path) -> Vec<Vec<Index>> {
+    let verdict = json(&dir.join(VERDICT)).unwrap_or_default();
+    let findings = verdict["findings"].as_array().into_iter().flatten();
+    findings
+        .filter_map(|it| serde_json::from_value(it["witness"].clone()).ok())
+        .collect()
 }
 
 fn json(path: &Path) -> Result<Value, Failure> {

@@ -66,6 +66,8 @@ pub trait DynHistory: Send {
     fn part(&self, calls: &[Index]) -> Box<dyn DynHistory>;
     /// Returns the call that begins or ends with event `number` of the recorded history, together with its context.
     fn op(&self, report: &Report, number: u64) -> Result<OpView, NoSuchOp>;
+    /// Adds all calls to the report of a history file, which its page needs.
+    fn for_page(&self, report: Report) -> Report;
     /// Returns the number of calls.
     fn calls(&self) -> usize;
     /// Returns the assumptions about facts that the history does not record, such as the initial value of a register.
@@ -235,6 +237,7 @@ impl<O: Codec> Opened<O> {
             },
             rules: by.rules,
             long: long.as_ref(),
+            nemesis: &self.read.faults,
         };
         let mut durability = durability.map(|check| Bound { history, check });
         let further = (by.checkers_of_runs)(ask.expect);
@@ -323,6 +326,7 @@ impl<O: Codec> DynHistory for Opened<O> {
                 assumed: *assumed,
                 told: changed.into_iter().map(Into::into).collect(),
                 guesses: Vec::new(),
+                faults: Vec::new(),
             },
             by: self.by,
         })
@@ -330,6 +334,10 @@ impl<O: Codec> DynHistory for Opened<O> {
 
     fn op(&self, report: &Report, number: u64) -> Result<OpView, NoSuchOp> {
         OpView::new(report, &self.read.history, number)
+    }
+
+    fn for_page(&self, report: Report) -> Report {
+        report.with_calls(&self.read.history)
     }
 
     fn calls(&self) -> usize {

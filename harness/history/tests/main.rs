@@ -4,4 +4,5 @@ mod foreign;
 mod foreign_corpora;
 mod fuzz;
 mod journal;
+mod nemesis;
 mod round_trip;

@@ -79,7 +79,7 @@ fn comes_back<O: Codec>(calls: &[(O::Call, O::Return)], keys: Keys) -> String {
     let ours = history::<O>(calls);
     let text = as_edn(&ours);
     let ops = Reader::new(Format::Edn, text.as_bytes());
-    let Imported { history, notes } = foreign::history::<O>(ops, keys).unwrap();
+    let Imported { history, notes, .. } = foreign::history::<O>(ops, keys).unwrap();
     assert_eq!(as_journal(&history), as_journal(&ours), "{text}");
     assert_eq!(notes, Notes::default());
     let sniffed = foreign::open(text.as_bytes()).unwrap().0;

@@ -49,9 +49,9 @@ pub(crate) fn with_stand_ins<O: Operation>(
         })
     }));
     match imported {
-        Ok(Imported { history, notes }) => Ok(Imported {
-            history: history.with_stand_ins(table),
-            notes,
+        Ok(imported) => Ok(Imported {
+            history: imported.history.with_stand_ins(table),
+            ..imported
         }),
         Err(mut error) => {
             if let ForeignError::Wrong { reason, .. } = &mut error {

@@ -18,6 +18,7 @@ use std::{
 use files::Source;
 use history::{
     Codec, Datum, History, Malformed, Nodes, Operation, StandIns,
+    fault::FaultSpan,
     foreign::{
         self, Assumptions, Caller, Foreign, ForeignError, Format, Imported, Keys, Kind, Nil, Notes,
         Order, Reader, Start, Unit,
@@ -103,6 +104,8 @@ pub struct Read<O: Operation> {
     pub told: Vec<Note>,
     /// The assumptions that could decide the verdict.
     pub guesses: Vec<Guess>,
+    /// The faults that the file records.
+    pub faults: Vec<FaultSpan>,
 }
 
 impl<O: Operation> Read<O> {
@@ -116,6 +119,7 @@ impl<O: Operation> Read<O> {
             },
             told: Vec::new(),
             guesses: Vec::new(),
+            faults: Vec::new(),
         }
     }
 }
@@ -263,6 +267,7 @@ pub fn read<O: Codec>(path: &Path, how: &Reading, import: Import<O>) -> Result<R
         guesses.extend(order_guess(imported.notes).filter(|_| how.order.is_none()));
         Ok(Read {
             history: imported.history,
+            faults: imported.faults,
             guesses,
             assumed: assumed.get(),
             told,
@@ -314,6 +319,7 @@ pub fn read<O: Codec>(path: &Path, how: &Reading, import: Import<O>) -> Result<R
         assumed,
         told: journal.torn.map(torn).into_iter().collect(),
         guesses: Vec::new(),
+        faults: Vec::new(),
     })
 }
 
@@ -660,7 +666,7 @@ fn noted(notes: Notes) -> Vec<Note> {
     [
         (
             notes.of_others,
-true,            "ops did not come from a client, and are left out",
+true,            "ops did not come from a client, and are read as faults",
         ),
         (notes.nil_reads,true,"reads of nil are left out"),
         (

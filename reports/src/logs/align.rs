@@ -18,6 +18,16 @@ pub struct NodeClock {
     pub uncertainty: Nanos,
 }
 
+impl NodeClock {
+    /// Returns the offset, or 0 if the measurement cannot tell it from that.
+    pub(super) fn error(self) -> i64 {
+        match self.offset.unsigned_abs() > self.uncertainty.0 {
+            true => self.offset,
+            false => 0,
+        }
+    }
+}
+
 /// A part of a run in which a fault had changed a clock.
 #[derive(Debug, Clone, Copy)]
 struct Wrong {
@@ -59,7 +69,7 @@ impl Alignment {
             }
         }
         Self {
-            shift: zero.saturating_add(clock.map_or(0, |clock| clock.offset)),
+            shift: zero.saturating_add(clock.map_or(0, NodeClock::error)),
             wrong,
             last: None,
         }

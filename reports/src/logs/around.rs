@@ -34,7 +34,7 @@ fn signed(at: Nanos) -> i64 {
 
 /// Returns the times between which lines count for a finding.
 fn window(view: &FindingView) -> std::ops::RangeInclusive<i64> {
-    signed(view.finding.from) - BEFORE..=signed(view.finding.until).saturating_add(AFTER)
+    signed(view.finding.from) - BEFORE..=signed(view.finding.seen_at()).saturating_add(AFTER)
 }
 
 /// Selects one node's lines for each finding, by the finding's number. `raw` has the text of each line as it is in the log.
@@ -59,7 +59,7 @@ pub(super) fn select(
 /// Returns the positions of the last panic with its stack trace, and of `share` lines that are nearest to the start of the
 /// finding, its end, or the last fault before its end. Plain lines get only half of the places if others want them.
 fn choose(report: &Report, view: &FindingView, lines: &[LogLine], share: usize) -> BTreeSet<usize> {
-    let (from, until) = (view.finding.from, view.finding.until);
+    let (from, until) = (view.finding.from, view.finding.seen_at());
     let window = window(view);
     let is_past = |line: &LogLine| line.at.is_none_or(|at| at <= *window.end());
     let mut chosen = BTreeSet::new();
@@ -158,7 +158,7 @@ impl Excerpt {
             let last = steps.rev().take(2 * MAX_FAULTS);
             rows.extend(last.map(|(at, step, fault)| mark(at, format!("{step}: {}", fault.label))));
             rows.push(mark(
-                view.finding.until,
+                view.finding.seen_at(),
                 format!("seen: {}", view.finding.title),
             ));
             caption.push_str(&format!(

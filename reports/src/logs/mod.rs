@@ -91,11 +91,11 @@ pub enum LogRow {
         /// The short description of the fault.
         label: String,
     },
-    /// A finding, placed at the last event that its proof needs.
+    /// A finding, placed where its harm was seen.
     Finding {
         /// The number of the finding in the report.
         number: usize,
-        /// The time of that event.
+        /// That time.
         at: Nanos,
         /// The title of the finding.
         title: String,
@@ -207,7 +207,7 @@ fn events(report: &Report) -> Vec<LogRow> {
             .filter(|_| report.timed)
             .map(|view| LogRow::Finding {
                 number: view.number,
-                at: view.finding.until,
+                at: view.finding.seen_at(),
                 title: view.finding.title.clone(),
             }),
     );

@@ -10,12 +10,9 @@ pub(crate) fn clock(node: &NodeLines) -> String {
     let Some(clock) = node.clock else {
         return "not measured; assumed to be correct".to_owned();
     };
-    let off = match (
-        clock.offset,
-        clock.offset.unsigned_abs() <= clock.uncertainty.0,
-    ) {
-        (_, true) => "correct".to_owned(),
-        (1.., _) => format!("{} ahead", nanos(Nanos(clock.offset.unsigned_abs()))),
+    let off = match clock.error() {
+        0 => "correct".to_owned(),
+        1.. => format!("{} ahead", nanos(Nanos(clock.offset.unsigned_abs()))),
         _ => format!("{} behind", nanos(Nanos(clock.offset.unsigned_abs()))),
     };
     format!("{off}, accurate to {}", nanos(clock.uncertainty))
@@ -46,6 +43,16 @@ pub(crate) fn picked(logs: &LogsView, dated: bool) -> String {
             " {} no timestamp of {placed} next to the line before or after.",
             count(undated, "line has", "lines have")
         ));
+    }
+    if logs
+        .nodes
+        .iter()
+        .filter_map(|it| it.clock)
+        .any(|it| it.error() != 0)
+    {
+        text.push_str(
+            " The times of a node whose clock was wrong are shifted by the error in the table.",
+        );
     }
     if logs
         .rows

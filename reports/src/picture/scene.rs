@@ -1,10 +1,12 @@
 //! Chooses the faults and the calls of a picture, and their words.
 
+use std::collections::BTreeSet;
+
 use history::{Nanos, fault::FaultSpan};
 
 use crate::{
-    FindingView, Gist, OpRow, OutcomeKind, Report, escape::inert, lanes::short,
-    models::is_about_a_node, number::list, ribbon::MAX_NODES,
+    FindingView, Gist, OpRow, OutcomeKind, Report, abridge, escape::inert, lanes::short,
+    number::list, ribbon::MAX_NODES,
 };
 
 /// The largest number of faults, and of calls, besides a write and the read that missed it.
@@ -12,13 +14,15 @@ const MOST: usize = 4;
 /// The largest number of characters in a line of a box, and in a line above a band.
 const IN_BOX: usize = 32;
 const ABOVE_BAND: usize = 100;
+/// The largest number of lines for a call.
+const LINES: usize = 12;
 /// The lane of what has happened on no single node.
 const CLUSTER: &str = "cluster";
 
 /// What a picture shows.
 pub(super) struct Scene<'a> {
-    /// The nodes, with each side of the last partition together.
-    pub(super) lanes: Vec<&'a str>,
+    /// The nodes, with each side of the last partition together. If no node is known, these are the processes.
+    pub(super) lanes: Vec<String>,
     pub(super) bands: Vec<Band<'a>>,
     pub(super) marks: Vec<Mark>,
     /// The positions in `marks` of a write, and of the read that missed it.
@@ -50,18 +54,21 @@ pub(super) struct Mark {
 impl<'a> Scene<'a> {
     pub(super) fn of(gist: &Gist, report: &'a Report) -> Option<Self> {
         let (view, nodes) = (gist.view(report)?, &report.meta.nodes);
-        if !(1..=MAX_NODES).contains(&nodes.len()) {
+        if nodes.len() > MAX_NODES || !report.timed || nodes.is_empty() && view.rows.is_empty() {
             return None;
         }
         let row = |index: history::Index| view.rows.iter().find(|it| it.index == index.0);
         let missed = (gist.missed)
             .and_then(|(write, read)| row(write).zip(row(read)))
             .filter(|(write, read)| end(write) <= read.start);
+        let wrong = missed
+            .map(|it| it.1)
+            .or_else(|| view.rows.iter().find(|it| view.is_wrong(it)));
         // A fault that came after the first wrong answer has not caused it.
-        let wrong = missed.map_or(view.finding.until, |it| end(it.1));
+        let seen = missed.map_or(view.finding.seen_at(), |it| end(it.1));
         let faults = gist.faults.iter().filter_map(|(id, words)| {
             let fault = report.faults.iter().find(|it| it.span.id == *id)?;
-            (fault.span.began <= wrong).then_some((fault, words))
+            (fault.span.began <= seen).then_some((fault, words))
         });
         let faults = Vec::from_iter(faults);
         let bands = Vec::from_iter(ends(&faults).map(|(fault, words)| {
@@ -76,59 +83,71 @@ impl<'a> Scene<'a> {
         }));
         let mut rows = Vec::from_iter(ends(&view.rows));
         rows.extend(missed.into_iter().flat_map(<[_; 2]>::from));
+        rows.extend(wrong);
         rows.sort_by_key(|it| it.index);
         rows.dedup_by_key(|it| it.index);
         let place = |row: &OpRow| rows.iter().position(|it| it.index == row.index);
+        let lane = |row: &OpRow| match nodes.is_empty() {
+            true => format!("p{}", row.process),
+            false => row.node.clone(),
+        };
+        let lanes = match nodes.is_empty() {
+            true => Vec::from_iter(BTreeSet::from_iter(rows.iter().map(|it| lane(it)))),
+            false => by_side(nodes, &bands)
+                .into_iter()
+                .map(str::to_owned)
+                .collect(),
+        };
         let mut scene = Self {
-            lanes: by_side(nodes, &bands),
+            lanes,
             missed: missed.and_then(|(write, read)| place(write).zip(place(read))),
-            left_out: gist.faults.len() - bands.len() + view.rows.len() - rows.len(),
+            left_out: faults.len() - bands.len() + view.rows.len() - rows.len(),
             marks: Vec::new(),
             bands,
         };
-        rows.iter().for_each(|row| scene.add_call(row, view));
-        scene.add_harm(view, nodes);
+        rows.iter()
+            .for_each(|row| scene.add_call(row, view, &lane(row)));
+        scene.add_harm(view, wrong.and_then(place), nodes);
         Some(scene)
     }
 
     fn lane(&mut self, node: &str) -> usize {
         let place = |name: &str| self.lanes.iter().position(|it| *it == name);
         place(node).or(place(CLUSTER)).unwrap_or_else(|| {
-            self.lanes.push(CLUSTER);
+            self.lanes.push(CLUSTER.to_owned());
             self.lanes.len() - 1
         })
     }
 
-    fn add_call(&mut self, row: &OpRow, view: &FindingView) {
+    fn add_call(&mut self, row: &OpRow, view: &FindingView, lane: &str) {
         let note = match row.outcome {
             OutcomeKind::Info => format!("outcome unknown · {}", row.start),
             outcome => format!("{} · {}", outcome.word(), row.when()),
         };
-        let lane = self.lane(&row.node);
+        let name = view.name_of(row).map(|it| it + " · ").unwrap_or_default();
+        let lane = self.lane(lane);
         self.marks.push(Mark {
             lane,
             from: row.start,
             until: end(row),
             outcome: row.outcome.word(),
-            call: wrapped(&abridged(&row.text, &view.finding.explanation)),
-            note: Some(format!("p{} · {note}", row.process)),
+            call: abridge::lines(&row.steps, IN_BOX, LINES),
+            note: Some(format!("{name}p{} · {note}", row.process)),
             harm: Vec::new(),
         });
     }
 
-    fn add_harm(&mut self, view: &FindingView, nodes: &[String]) {
+    /// Marks the call at this position, or adds a mark of its own if no call shows the harm.
+    fn add_harm(&mut self, view: &FindingView, wrong: Option<usize>, nodes: &[String]) {
         let found = &view.finding;
-        let harm = wrapped(&format!("✗ {}", short(&found.title, 70)));
-        if let Some((_, read)) = self.missed {
-            self.marks[read].harm = harm;
+        let harm = abridge::lines(&[format!("✗ {}", short(&found.title, 70))], IN_BOX, LINES);
+        if let Some(at) = wrong {
+            self.marks[at].harm = harm;
             return;
         }
-        let ended = |row: &&OpRow| row.end.filter(|end| *end <= found.until);
         let is_named = |node: &&String| found.nodes.contains(node);
-        let named = Vec::from_iter(nodes.iter().filter(is_named));
-        let lane = self.lane(match (view.rows.iter().max_by_key(ended), &named[..]) {
-            (Some(last), _) if !is_about_a_node(found) => &last.node,
-            (_, [node]) => node,
+        let lane = self.lane(match Vec::from_iter(nodes.iter().filter(is_named))[..] {
+            [node] => node,
             _ => CLUSTER,
         });
         self.marks.push(Mark {
@@ -137,20 +156,41 @@ impl<'a> Scene<'a> {
             until: found.until,
             outcome: "",
             call: Vec::new(),
-            note: view.rows.is_empty().then(|| found.until.to_string()),
+            note: Some(found.until.to_string()),
             harm,
         });
     }
 
-    /// Returns the contents for those who cannot see them.
-    pub(super) fn in_words(&self) -> String {
-        let bands = self.bands.iter();
-        let bands = bands.map(|it| format!("{}, {}", it.name, it.when));
+    /// Returns the faults and the calls in order of time, each with the name of its style, for those who cannot see the picture.
+    pub(super) fn in_words(&self) -> Vec<(&'static str, String)> {
+        let bands = self.bands.iter().map(|it| {
+            let detail = if it.detail.is_empty() {
+                String::new()
+            } else {
+                format!(": {}", it.detail)
+            };
+            (
+                it.fault.injected.unwrap_or(it.fault.began),
+                "blow",
+                format!("{}, {}{detail}", it.name, it.when),
+            )
+        });
         let marks = self.marks.iter().map(|it| {
             let lines = Vec::from_iter(it.lines().map(|it| it.1));
-            format!("{}: {}", self.lanes[it.lane], lines.join(" "))
+            let style = if it.harm.is_empty() {
+                "asked"
+            } else {
+                "asked wrong"
+            };
+            (
+                it.from,
+                style,
+                format!("{}: {}", self.lanes[it.lane], lines.join("\n")),
+            )
         });
-        Vec::from_iter(bands.chain(marks)).join("; ")
+        let mut all = Vec::from_iter(bands.chain(marks));
+        all.sort_by_key(|it| it.0);
+        all.into_iter().map(|it| (it.1, it.2)).collect()
     }
 }
 
@@ -225,33 +265,4 @@ fn ends<T>(all: &[T]) -> impl Iterator<Item = &T> {
     all.iter()
         .take(1)
         .chain(all.iter().skip(all.len().saturating_sub(MOST) + 1))
-}
-
-/// Leaves out the steps of a call that the explanation leaves out, and then its middle, because lists differ at their ends.
-fn abridged(call: &str, explanation: &str) -> String {
-    let steps = Vec::from_iter(
-        call.split(", ")
-            .filter(|step| explanation.contains(&format!(" {step},"))),
-    );
-    let text = if steps.is_empty() {
-        call.to_owned()
-    } else {
-        steps.join(", ")
-    };
-    let all = Vec::from_iter(text.chars());
-    if all.len() <= 2 * IN_BOX {
-        return text;
-    }
-    let head = String::from_iter(&all[..IN_BOX]);
-    let tail = String::from_iter(&all[all.len() - IN_BOX + 4..]);
-    format!(
-        "{} … {}",
-        head.rsplit_once(' ').map_or(head.as_str(), |it| it.0),
-        tail.split_once(' ').map_or(tail.as_str(), |it| it.1)
-    )
-}
-
-fn wrapped(text: &str) -> Vec<String> {
-    let words = Vec::from_iter(text.split(' ').map(|it| short(it, IN_BOX)));
-    crate::terminal::lines(&words.join(" "), IN_BOX)
 }

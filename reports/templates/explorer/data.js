@@ -84,6 +84,16 @@ function ofIndex(d, index) {
   return low < d.n && d.index[low] === index ? low : -1;
 }
 
+// Adds the findings to the calls. Without times, a finding stands at the end of its proof, or of the call that shows the harm.
+function addFindings(d, findings) {
+  for (const finding of findings) {
+    finding.calls = finding.ops.map((index) => ofIndex(d, index)).filter((i) => i >= 0);
+    const shown = finding.calls.filter((i) => finding.wrong === null || d.index[i] === finding.wrong);
+    if (!d.tables.timed) finding.at = shown.reduce((at, i) => Math.max(at, d.end[i]), 0);
+  }
+  d.tables.findings = findings;
+}
+
 // Visits, in order, the calls that are open at some moment between `from` and `until`.
 function open(d, from, until, visit) {
   const last = firstFrom(d, until);
@@ -94,16 +104,19 @@ function open(d, from, until, visit) {
   }
 }
 
+// Times and durations are cut off, and never rounded, as on the rest of the page.
 function clock(d, us, digits = 3) {
   if (!d.tables.timed) return "event " + Math.round(us);
-  const ms = us / 1000, minutes = Math.floor(ms / 60000), rest = ms - minutes * 60000;
-  return minutes + ":" + (rest < 10000 ? "0" : "") + (rest / 1000).toFixed(digits);
+  const whole = Math.max(0, Math.round(us)), seconds = Math.floor(whole / 1e6);
+  const fraction = digits ? "." + String(whole % 1e6).padStart(6, "0").slice(0, digits) : "";
+  return Math.floor(seconds / 60) + ":" + String(seconds % 60).padStart(2, "0") + fraction;
 }
 
 function lasting(us) {
-  if (us < 1000) return Math.round(us) + " µs";
-  if (us < 1e6) return (us / 1000).toFixed(us < 1e4 ? 1 : 0) + " ms";
-  return (us / 1e6).toFixed(1) + " s";
+  if (us < 1000) return us + " µs";
+  if (us < 1e4) return (Math.floor(us / 100) / 10).toFixed(1) + " ms";
+  if (us < 1e6) return Math.floor(us / 1000) + " ms";
+  return (Math.floor(us / 1e5) / 10).toFixed(1) + " s";
 }
 
 const grouped = (n) => String(n).replace(/\B(?=(\d{3})+$)/g, ",");

@@ -97,11 +97,13 @@ function draw(canvas, x, quick) {
     ctx.fillRect(LEFT, Math.round(Y(lane)), room, 1);
   }
   const inside = firstFrom(d, view.until) - firstFrom(d, view.from);
-  const few = inside / Math.max(1, count) < room / 4;
-  if (few) boxes(ctx, x, X, Y, laneHeight, firstLane, count);
+  const few = (calls) => calls / Math.max(1, count) < room / 4;
+  x.drawn = [];
+  // In a busy view, the calls that do not match are left out, if the others can then be told apart.
+  if (few(inside) || few(choice.n)) boxes(ctx, x, X, Y, laneHeight, firstLane, count, filter.hide || !few(inside));
   else columns(ctx, x, Y, laneHeight, firstLane, count, room);
   for (const finding of d.tables.findings) {
-    const at = X(finding.until);
+    const at = X(finding.at);
     if (at < LEFT || at > width) continue;
     ctx.fillStyle = p.bad;
     ctx.beginPath();
@@ -224,9 +226,8 @@ function whiskers(ctx, x, Y, laneHeight, firstLane, count) {
 }
 
 // Draws each call as a box, with a label if there is room. Calls that overlap in a lane are drawn in separate rows.
-function boxes(ctx, x, X, Y, laneHeight, firstLane, count) {
+function boxes(ctx, x, X, Y, laneHeight, firstLane, count, hide) {
   const { d, view, lanes, choice, filter, picked } = x, p = x.palette, ends = [], opened = [], worded = [], proof = [];
-  x.drawn = [];
   const rows = Math.max(1, Math.min(4, Math.floor(laneHeight / 14))), tall = (laneHeight - 3) / rows;
   const finding = d.tables.findings.find((f) => String(f.n) === filter.finding);
   const ops = finding && new Set(finding.ops);
@@ -235,7 +236,7 @@ function boxes(ctx, x, X, Y, laneHeight, firstLane, count) {
     const lane = lanes.lane[i] - firstLane;
     if (lane < 0 || lane >= count) return;
     const fits = choice.chosen[i];
-    if (!fits && (filter.hide || inks > 4000)) return;
+    if (!fits && (hide || inks > 4000)) return;
     inks++;
     const from = X(d.start[i]), open = d.outcome[i] === INFO || !d.length[i];
     const to = open ? Math.max(from + 10, Math.min(X(d.end[i]), LEFT + x.shape.room)) : Math.max(X(d.end[i]), from + 2);
@@ -244,8 +245,10 @@ function boxes(ctx, x, X, Y, laneHeight, firstLane, count) {
     if (row < 0) row = lastEnds.indexOf(Math.min(...lastEnds));
     // A call without a known end (`open`) does not reserve its row. Open calls cycle through the rows, starting from the bottom.
     if (open) row = rows - 1 - ((opened[lane] = (opened[lane] || 0) + 1) - 1) % rows;
-    else lastEnds[row] = to;
-    const y = Y(lane + firstLane) + 2 + row * tall, h = tall - 2, colour = p.outcomes[d.outcome[i]];
+    // The calls of a proof also cycle through the rows, so that their labels do not cover each other.
+    if (ops?.has(d.index[i])) row = proof.filter(([other]) => lanes.lane[other] === lanes.lane[i]).length % rows;
+    if (!open) lastEnds[row] = to;
+    const y = Y(lane + firstLane) + 2 + row * tall, h = tall - 2, colour = finding?.wrong === d.index[i] ? p.bad : p.outcomes[d.outcome[i]];
     ctx.globalAlpha = fits ? (ops && !ops.has(d.index[i]) ? 0.25 : 1) : 0.15;
     ctx.strokeStyle = ctx.fillStyle = colour;
     if (open) {
@@ -286,11 +289,12 @@ function boxes(ctx, x, X, Y, laneHeight, firstLane, count) {
   // Label every call of the selected finding. If the label does not fit in the box, put it beside the box.
   for (const [i, from, to, y, h] of proof) {
     const words = d.text(i), wide = ctx.measureText(words).width + 8;
-    if (to - from >= wide) continue;
-    const at = to + 4 + wide > LEFT + x.shape.room ? from - wide - 4 : to + 4;
+    const left = from - LEFT, right = LEFT + x.shape.room - to;
+    if (to - from >= Math.min(wide, Math.max(left, right))) continue;
+    const at = right < wide + 4 && left > right ? from - wide - 4 : to + 4;
     ctx.fillStyle = p.card;
     ctx.fillRect(at, y - 1, wide, h + 2);
-    ctx.fillStyle = p.fg;
+    ctx.fillStyle = finding.wrong === d.index[i] ? p.bad : p.fg;
     ctx.fillText(words, at + 4, y + h / 2);
   }
 }
@@ -325,7 +329,7 @@ function drawMap(canvas, x) {
   }
   const whole = room / d.until;
   for (const finding of d.tables.findings) {
-    const at = LEFT + finding.until * whole;
+    const at = LEFT + finding.at * whole;
     ctx.fillStyle = p.bad;
     ctx.beginPath();
     ctx.moveTo(at - 4, 0); ctx.lineTo(at + 4, 0); ctx.lineTo(at, 7);

@@ -27,9 +27,10 @@ function group(d, by) {
   return { by, lane, names };
 }
 
-// Returns one test for each word in the search box. A call matches if it passes all tests.
+// Returns the tests for the text in the search box. A call matches if it passes all tests. The words that name no node, process or
+// field are one phrase, which must be in the text of the call, and in which a number is never a part of a longer one.
 function matcher(d, query) {
-  const tests = [];
+  const tests = [], words = [];
   for (const word of query.trim().split(/\s+/).filter(Boolean)) {
     const [, what, value] = /^(\w+):(.+)$/.exec(word) || [];
     const among = (table, text) => new Set(table.flatMap((name, at) => (name.includes(text) ? [at + 1] : [])));
@@ -39,9 +40,9 @@ function matcher(d, query) {
     } else if (what === "error") {
       const reasons = among(d.tables.reasons, value);
       tests.push((i) => reasons.has(d.reason[i]));
-    } else if (what === "node") {
-      const nodes = among(d.tables.nodes, value);
-      tests.push((i) => nodes.has(d.node[i]));
+    } else if (what === "node" || d.tables.nodes.includes(word)) {
+      const name = what === "node" ? value : word;
+      tests.push((i) => d.nodeName(i) === name);
     } else if (what === "op") {
       tests.push((i) => d.index[i] === +value);
     } else if (what === "ms") {
@@ -50,8 +51,15 @@ function matcher(d, query) {
       const process = +word.slice(1);
       tests.push((i) => d.process[i] === process);
     } else {
-      tests.push((i) => d.text(i).includes(word));
+      words.push(word);
     }
+  }
+  if (words.length) {
+    const phrase = words.join(" "), edge = (digit, pattern) => (digit.test(phrase) ? pattern : "");
+    const whole = new RegExp(edge(/^\d/, "(?<!\\d)") + phrase.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&") + edge(/\d$/, "(?!\\d)"));
+    // The page has only the beginning of a long call.
+    const begins = (text) => text.endsWith(" characters)") && phrase.startsWith(text.slice(0, text.lastIndexOf("…")));
+    tests.push((i) => { const text = d.text(i); return whole.test(text) || begins(text); });
   }
   return tests;
 }

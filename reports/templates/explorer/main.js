@@ -28,14 +28,13 @@ function themes(changed) {
   apply();
 }
 
-// Sets up the explorer. `d` holds the calls as columns, so `d.start[i]` is the start of call `i`. `x` holds the explorer's state.
-function explorer(d) {
-  const canvas = $("x-canvas"), map = $("x-map");
-  const x = {
-    d, view: { from: 0, until: d.until, lane: 0 }, faults: faultRows(d), picked: -1, drawn: [],
-    filter: { q: "", f: "", node: "", finding: "", outcomes: [true, true, true], hide: false }, visibleLanes: 0,
-  };
+// Sets up the explorer. `workloads` has the calls of each workload, and `d` is the one in view. It holds the calls as columns, so
+// `d.start[i]` is the start of call `i`. `x` holds the explorer's state.
+function explorer(workloads) {
+  const canvas = $("x-canvas"), map = $("x-map"), x = { drawn: [], palette: palette() };
+  let d;
   let pending = 0, page = 0;
+  const findings = workloads.flatMap((one) => one.tables.findings);
 
   const paint = (quick) => {
     pending = 0;
@@ -59,12 +58,12 @@ function explorer(d) {
     // Recompute the counts for the zoomed-out view. They include only the calls that match the filter.
     x.pyramid = pyramid(d, x.lanes, x.choice);
     OUTCOMES.forEach((name, k) => { $("n-" + name).textContent = grouped(x.choice.counts[k]); });
-    if (!x.choice.all) say(grouped(x.choice.n) + " of " + grouped(d.n) + " calls match");
-    page = 0;
+    say(x.choice.all ? "" : grouped(x.choice.n) + " of " + grouped(d.n) + " calls match");
     changed();
   }
   function changed() {
     remember();
+    page = 0;
     if ($("x-list").open) rows();
     repaint();
   }
@@ -85,65 +84,81 @@ function explorer(d) {
   };
   const timeAt = (px) => x.view.from + (px - LEFT) / x.shape.scale;
 
-  // Saving the view in the page address, and restoring it from there. Nothing is saved while `quiet` is true.
-  let quiet = true, timer = 0;
+  // Saving the view in the page address, and restoring it from there. Nothing is saved while `quiet` is true. The first change
+  // adds an entry to the browser's history, so that Back returns to the report.
+  let quiet = true, timer = 0, typing = 0;
+  const isView = () => location.hash.includes("=");
   function remember() {
-    if (quiet) return;
     clearTimeout(timer);
+    if (quiet) return;
     timer = setTimeout(() => {
       const s = new URLSearchParams(), { filter, view } = x;
-      if (view.from > 0 || view.until < d.until) s.set("t", (Math.max(0, view.from) / 1e6).toFixed(6) + "-" + (view.until / 1e6).toFixed(6));
-      if (x.lanes.by !== "node") s.set("by", x.lanes.by);
+      if (d !== workloads[0]) s.set("w", d.workload);
+      s.set("t", (Math.max(0, view.from) / 1e6).toFixed(6) + "-" + (view.until / 1e6).toFixed(6));
+      s.set("by", x.lanes.by);
       if (filter.q) s.set("q", filter.q);
       if (filter.f !== "") s.set("call", filter.f);
       if (filter.node !== "") s.set("node", filter.node);
       if (filter.finding) s.set("f", filter.finding);
       if (filter.outcomes.includes(false)) s.set("o", filter.outcomes.map((o) => (o ? 1 : 0)).join(""));
+      if (filter.hide) s.set("hide", 1);
       if (x.picked >= 0) s.set("op", d.index[x.picked]);
-      const hash = s.toString();
-      if (hash || location.hash.includes("=")) history.replaceState(null, "", "#" + hash);
+      history[isView() ? "replaceState" : "pushState"](null, "", "#" + s);
     }, 250);
   }
-  function recall() {
-    if (!location.hash.includes("=")) return false;
-    const s = new URLSearchParams(location.hash.slice(1)), f = x.filter;
-    const among = (table, value) => (value !== null && table.some((_, at) => String(at) === value) ? value : "");
-    f.q = s.get("q") || "";
-    f.f = among(d.tables.fs, s.get("call"));
-    f.node = s.get("node") && +s.get("node") <= d.tables.nodes.length ? s.get("node") : "";
-    const finding = d.tables.findings.find((one) => String(one.n) === s.get("f"));
-    f.finding = "";
-    f.outcomes = [0, 1, 2].map((k) => (s.get("o") || "111")[k] !== "0");
-    $("x-q").value = f.q;
-    $("x-f").value = f.f;
-    $("x-node").value = f.node;
-    OUTCOMES.forEach((name, k) => { $("x-" + name).checked = f.outcomes[k]; });
-    const by = GROUPS[s.get("by")] ? s.get("by") : "node";
-    $("x-group").value = by;
-    regroup(by);
-    if (finding) focusFinding(finding);
+  // Shows the view that these parameters of an address describe. What they leave out has its default.
+  function load(parameters) {
+    const s = new URLSearchParams(parameters), isNamed = (one) => String(one.n) === s.get("f");
+    d = x.d = workloads.find((one) => one.tables.findings.some(isNamed)) || workloads.find((one) => one.workload === s.get("w")) || workloads[0];
+    clearTimeout(typing);
+    const choice = (id, names, first, value) => {
+      $(id).replaceChildren($(id).options[0], ...names.map((name, at) => new Option(name, at + first)));
+      $(id).value = value ?? "";
+      $(id).selectedIndex = Math.max(0, $(id).selectedIndex);
+      return $(id).value;
+    };
+    x.filter = {
+      q: ($("x-q").value = s.get("q") || ""), hide: ($("x-hide").checked = s.has("hide")), finding: ($("x-finding").value = ""),
+      f: choice("x-f", d.tables.fs, 0, s.get("call")), node: choice("x-node", d.tables.nodes, 1, s.get("node")),
+      outcomes: OUTCOMES.map((name, k) => ($("x-" + name).checked = (s.get("o") || "111")[k] !== "0")),
+    };
+    Object.assign(x, { view: { from: 0, until: d.until, lane: 0 }, faults: faultRows(d), picked: -1 });
+    x.whole = pyramid(d, { lane: new Uint16Array(d.n), names: [""] }, { chosen: new Uint8Array(d.n).fill(1) });
+    $("x-workload").value = d.workload;
+    const finding = d.tables.findings.find(isNamed);
+    if (finding) x.filter.finding = $("x-finding").value = String(finding.n);
+    regroup($("x-group").value = Object.hasOwn(GROUPS, s.get("by")) ? s.get("by") : d.tables.nodes.length ? "node" : "process");
+    panel();
+    if (finding) showProof(finding);
     const [from, until] = (s.get("t") || "").split("-").map((t) => +t * 1e6);
     if (until > from) show(from, until);
     const op = s.get("op") === null ? -1 : ofIndex(d, +s.get("op"));
     if (op >= 0) pick(op, true);
-    return true;
+  }
+  // Follows the address. A link to another part of the report leaves the view as it is.
+  function recall() {
+    clearTimeout(timer);
+    if (d && location.hash && !isView()) return;
+    quiet = true;
+    load(isView() ? location.hash.slice(1) : "");
+    quiet = false;
+    if (!isView()) return;
+    $("explorer").scrollIntoView({ behavior: "instant" });
+    canvas.focus({ preventScroll: true });
   }
 
-  function focusFinding(finding) {
-    x.filter.finding = "";
-    $("x-finding").value = String(finding.n);
-    x.filter.finding = String(finding.n);
-    refilter();
-    let { from, until } = finding;
-    for (const index of finding.ops) {
-      const i = ofIndex(d, index);
-      if (i < 0) continue;
+  // Shows a finding without any other filter, which could hide its calls.
+  const openFinding = (n) => load({ f: n, by: x.lanes.by });
+  function showProof(finding) {
+    let from = finding.at, until = finding.at;
+    for (const i of finding.calls) {
       from = Math.min(from, d.start[i]);
       // If the outcome of a call is unknown, its end time means nothing, so use its start.
       until = Math.max(until, d.outcome[i] === INFO ? d.start[i] : d.end[i]);
     }
     const span = Math.max(until - from, d.tables.timed ? 2000 : 10);
     show(from - span * 0.3, until + span * 0.3);
+    if (finding.calls.length) near(finding.calls.find((i) => d.index[i] === finding.wrong) ?? finding.calls[0]);
     say("Finding " + finding.n + ": " + finding.title);
   }
 
@@ -179,7 +194,7 @@ function explorer(d) {
     const ended = d.length[i] > 0, k = d.outcome[i], t = d.tables;
     line(box, d.text(i), true);
     const how = k === OK ? "ok" : k === FAIL ? "fail, certainly did not happen" : "info, may or may not have happened";
-    const sentence = `Call ${d.index[i]} by process ${d.process[i]} on ${d.nodeName(i)}: ${how}${d.why(i) ? " (" + d.why(i) + ")" : ""}.`;
+    const sentence = `Call ${d.index[i]} by process ${d.process[i]}${d.node[i] ? " on " + d.nodeName(i) : ""}: ${how}${d.why(i) ? " (" + d.why(i) + ")" : ""}.`;
     line(box, sentence);
     if (t.timed) {
       const wall = t.epoch === null ? "" : `, ${new Date(t.epoch + d.start[i] / 1000).toISOString()}`;
@@ -189,7 +204,7 @@ function explorer(d) {
     if (during.length) line(box, "During: " + during.map((f) => `${f.label} (${f.how})`).join("; ") + ".");
     else if (t.faults_known) line(box, "No fault was active at the time.");
     const of = t.findings.filter((f) => f.ops.includes(d.index[i]));
-    if (of.length) line(box, "Part of the proof of " + of.map((f) => `finding ${f.n} (${f.title})`).join(", ") + ".");
+    for (const f of of) line(box, `${f.wrong === d.index[i] ? "Shows the harm of" : "Part of the proof of"} finding ${f.n} (${f.title}).`);
     say(d.text(i) + ". " + sentence);
   }
   function step(direction, same) {
@@ -202,10 +217,9 @@ function explorer(d) {
   const alongKey = (i) => d.key[i] === d.key[x.picked];
   const alongLane = (i) => x.lanes.lane[i] === x.lanes.lane[x.picked];
   function nextFinding(direction) {
-    const all = d.tables.findings;
-    if (!all.length) return say("there are no findings");
-    const at = all.findIndex((f) => String(f.n) === x.filter.finding);
-    focusFinding(all[(at + direction + all.length) % all.length]);
+    if (!findings.length) return say("there are no findings");
+    const at = findings.findIndex((f) => String(f.n) === x.filter.finding);
+    openFinding(findings.at(at < 0 ? Math.min(0, direction) : (at + direction) % findings.length).n);
   }
   // Returns the call at a pixel, or -1. `x.drawn` has five numbers for each drawn call: the call, and the bounds of its box.
   function hit(px, py) {
@@ -329,32 +343,19 @@ function explorer(d) {
     e.preventDefault();
     keys[e.key]();
   });
-  const fill = (select, names, first) => names.forEach((name, at) => {
-    const option = document.createElement("option");
-    option.value = String(at + first);
-    option.textContent = name;
-    select.append(option);
-  });
-  fill($("x-f"), d.tables.fs, 0);
-  fill($("x-node"), d.tables.nodes, 1);
-  for (const finding of d.tables.findings) {
-    const option = document.createElement("option");
-    option.value = String(finding.n);
-    option.textContent = finding.n + " · " + finding.title;
-    $("x-finding").append(option);
-  }
+  $("x-workload").append(...workloads.map((one) => new Option(one.workload, one.workload)));
+  $("x-finding").append(...findings.map((finding) => new Option(finding.n + " · " + finding.title, finding.n)));
   $("x-bar").addEventListener("submit", (e) => e.preventDefault());
   const on = (id, event, f) => $(id).addEventListener(event, f);
+  on("x-workload", "change", (e) => load({ w: e.target.value }));
   on("x-group", "change", (e) => regroup(e.target.value));
   on("x-f", "change", (e) => { x.filter.f = e.target.value; refilter(); });
   on("x-node", "change", (e) => { x.filter.node = e.target.value; refilter(); });
   on("x-finding", "change", (e) => {
-    const finding = d.tables.findings.find((f) => String(f.n) === e.target.value);
-    if (finding) return focusFinding(finding);
+    if (e.target.value) return openFinding(e.target.value);
     x.filter.finding = "";
     refilter();
   });
-  let typing = 0;
   on("x-q", "input", (e) => { clearTimeout(typing); typing = setTimeout(() => { x.filter.q = e.target.value; refilter(); }, 150); });
   OUTCOMES.forEach((name, k) => on("x-" + name, "change", (e) => { x.filter.outcomes[k] = e.target.checked; refilter(); }));
   on("x-hide", "change", (e) => { x.filter.hide = e.target.checked; changed(); });
@@ -370,23 +371,11 @@ function explorer(d) {
     a.href = canvas.toDataURL("image/png");
     a.click();
   });
-  for (const link of document.querySelectorAll("a.open")) {
-    link.addEventListener("click", (e) => {
-      e.preventDefault();
-      const n = link.getAttribute("href").slice(3), finding = d.tables.findings.find((f) => String(f.n) === n);
-      if (!finding) return;
-      focusFinding(finding);
-      $("explorer").scrollIntoView();
-      canvas.focus({ preventScroll: true });
-    });
-  }
-  addEventListener("hashchange", () => { quiet = true; recall(); quiet = false; });
+  addEventListener("hashchange", recall);
+  // A link to the address that is already open changes nothing by itself.
+  for (const link of document.querySelectorAll("a.open")) link.addEventListener("click", () => { if (link.hash === location.hash) recall(); });
+  recall();
   new ResizeObserver(repaint).observe(canvas);
-  x.palette = palette();
-  const one = { lane: new Uint16Array(d.n), names: [""] };
-  x.whole = pyramid(d, one, { chosen: new Uint8Array(d.n).fill(1) });
-  if (!recall()) regroup("node");
-  quiet = false;
   paint(false);
   return { x, paint, repaint };
 }
@@ -399,12 +388,21 @@ async function start() {
     made.repaint();
   });
   addEventListener("beforeprint", () => document.querySelectorAll("details").forEach((one) => { one.open = true; }));
-  const source = $("calls-data");
-  if (!source) return;
+  // A diagram that is wider than the screen begins at the call that shows the harm.
+  for (const wrong of document.querySelectorAll(".scroll svg .wrong")) {
+    const frame = wrong.closest(".scroll"), [own, all] = [wrong, frame].map((one) => one.getBoundingClientRect());
+    if (own.right > all.right) frame.scrollLeft = Math.min(own.right - all.right + 16, own.left - all.left - 8);
+  }
+  const sources = [...document.querySelectorAll(".calls-data")];
+  if (!sources.length) return;
   try {
-    const d = columnsOf(await unpack(source.textContent));
+    const workloads = await Promise.all(sources.map(async ({ textContent, dataset }) => {
+      const d = { ...columnsOf(await unpack(textContent)), workload: dataset.workload };
+      addFindings(d, JSON.parse(dataset.findings));
+      return d;
+    }));
     for (const one of document.querySelectorAll(".script-only")) one.hidden = false;
-    made = explorer(d);
+    made = explorer(workloads);
     // Hooks for tests. `redraw` returns how long a redraw takes. It reads a pixel back to make the browser finish drawing.
     window.schism = {
       redraw: () => {
@@ -413,8 +411,9 @@ async function start() {
         $("x-canvas").getContext("2d").getImageData(0, 0, 1, 1);
         return performance.now() - began;
       },
-      calls: d.n,
+      calls: workloads[0].n,
       picked: () => made.x.picked,
+      drawn: () => made.x.drawn,
     };
   } catch (e) {
     for (const one of document.querySelectorAll("#x")) one.hidden = true;

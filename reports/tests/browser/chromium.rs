@@ -190,6 +190,20 @@ impl Browser {
         self.call("Input.dispatchKeyEvent", params);
     }
 
+    /// Scrolls to an element, and clicks with the mouse on this point of it, or else on its middle.
+    pub(crate) fn click(&mut self, selector: &str, point: Option<(f64, f64)>) {
+        let place = self.eval(&format!(
+            "{{ const it = document.querySelector({}); it.scrollIntoView({{ behavior: 'instant', block: 'center' }}); \
+             const box = it.getBoundingClientRect(), [x, y] = {} ?? [box.width / 2, box.height / 2]; [box.left + x, box.top + y] }}",
+            json!(selector),
+            json!(point)
+        ));
+        for step in ["mousePressed", "mouseReleased"] {
+            let params = json!({"type": step, "x": place[0], "y": place[1], "button": "left", "clickCount": 1});
+            self.call("Input.dispatchMouseEvent", params);
+        }
+    }
+
     pub(crate) fn size(&mut self, width: u32, height: u32) {
         let mobile = width < 600;
         let params =

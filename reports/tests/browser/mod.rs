@@ -75,7 +75,7 @@ fn keep(name: &str, base64: &str) {
 }
 
 fn is_ready(browser: &mut Browser) {
-    browser.until("!document.getElementById('calls-data') || window.schism");
+    browser.until("!document.querySelector('.calls-data') || window.schism");
 }
 
 fn quiet(browser: &Browser, name: &str) {
@@ -679,7 +679,7 @@ mod nightly {
         let pages = Pages::new();
         for (name, report) in kinds() {
             firefox.open(&pages.write(name, &report));
-            firefox.until("!document.getElementById('calls-data') || window.wrappedJSObject?.schism || window.schism");
+            firefox.until("!document.querySelector('.calls-data') || window.wrappedJSObject?.schism || window.schism");
             let text = firefox.eval("document.body.innerText");
             let text = text.as_str().expect("a page has text");
             assert_no_nonsense(name, text);

@@ -93,7 +93,8 @@ fn an_anomaly_breaks_the_weakest_levels_that_exclude_it() {
     assert!(page.contains("Still possible: strong snapshot isolation."));
     assert!(page.contains("T1 before T2</b> <code>rw</code>"));
     assert_eq!(page.matches("<g class=\"edge rw\">").count(), 2);
-    assert_eq!(page.matches("<g class=\"txn\">").count(), 2);
+    assert_eq!(page.matches("<g class=\"txn\">").count(), 1);
+    assert_eq!(page.matches("<g class=\"txn wrong\">").count(), 1);
     page_elements(&page);
 }
 

@@ -70,7 +70,7 @@ fn one_bug_is_told_once_but_a_later_or_a_documented_one_is_another() {
         html::page(&report, None)
             .matches("<article class=\"card\"")
             .count(),
-        2
+        3
     );
     let verdict = VerdictFile::new(&report, 1);
     assert_eq!(

@@ -254,7 +254,7 @@ fn the_page_tells_the_finding_with_its_proof_and_its_fault() {
         "<title>✗ FAIL register × partition+kill × etcd — 1 finding</title>",
         "1 violation, not linearizable",
         "n1 was on the minority side. n3 was on the majority side.",
-        "linearizable, as expected of this target. This also rules out strict serializable. Still possible: \
+        "linearizable, which the system was expected to provide. This also rules out strict serializable. Still possible: \
          sequential, key by key",
         "aria-label=\"The calls that prove finding 1, with one lane per process, in real time\"",
         "read 17 → 88",

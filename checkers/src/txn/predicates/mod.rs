@@ -212,6 +212,7 @@ impl Checker<Predicates> for Phantoms {
                 anomaly,
                 edges,
                 more,
+                ..
             } in &cycles.found
             {
                 let shown = shown(

@@ -109,6 +109,16 @@ impl Breach {
         all
     }
 
+    /// Returns the transactions that have read an older version than they should have.
+    pub(super) fn readers(&self) -> Vec<u32> {
+        let reader = |link: &Link| match link {
+            Link::Edge(from, _, label) => label.is_rw().then_some(*from),
+            Link::Tie(tie, _) => Some(tie.reader),
+            Link::Newer { reader, .. } => Some(*reader),
+        };
+        self.links.iter().filter_map(reader).collect()
+    }
+
     /// Returns the same violation for another history, in which transactions and keys have other numbers.
     pub(super) fn renamed(&self, txn: &dyn Fn(u32) -> u32, key: &dyn Fn(u32) -> u32) -> Self {
         let tied = |(tie, hops): (&Tie, &Vec<Hop>)| {

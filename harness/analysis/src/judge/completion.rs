@@ -32,10 +32,7 @@ pub(super) fn complete(
     found.workload = (!is_of_nodes).then(|| meta.workload.clone());
 
     let miss = miss(found, &proof);
-    let ended = proof
-        .iter()
-        .filter(|it| it.end.is_some_and(|end| end <= found.until));
-    let shows = miss.map(|(_, read)| read).or(ended.max_by_key(|it| it.end));
+    let shows = miss.map(|(_, read)| read).or_else(|| shows(found, &proof));
     found.missed = miss.map(|(had, _)| had.invoked);
     found.shown_by = shows.map(|it| it.invoked);
     found.shown_at = shows.and_then(|it| it.end).unwrap_or(found.until);
@@ -56,6 +53,32 @@ pub(super) fn complete(
     if meta.nodes.len() == 1 && faults.iter().any(restarts) {
         found.harm = found.harm.after_restart(&found.code);
     }
+}
+
+/// Returns the call whose answer shows the harm: the one that the checker names, or else the last one.
+fn shows<'a, 'c>(found: &Finding, proof: &'a [Call<'c>]) -> Option<&'a Call<'c>> {
+    if let Some(named) = proof.iter().find(|it| Some(it.invoked) == found.shown_by) {
+        return Some(named);
+    }
+    // The harm is then that something has not happened until a later time.
+    if proof
+        .iter()
+        .all(|it| it.end.unwrap_or(it.start) < found.until)
+    {
+        return None;
+    }
+    // The write of such a value may end after the read that saw it.
+    let is_in_a_read =
+        matches!(found.harm, Harm::Invented | Harm::Half) || found.code == "future-read";
+    let ended = proof
+        .iter()
+        .filter(|it| it.end.is_some_and(|end| end <= found.until));
+    ended.max_by_key(|it| {
+        (
+            is_in_a_read && it.is_read() && it.outcome.is_ok(),
+            it.completed,
+        )
+    })
 }
 
 /// A call that has succeeded, with its values.
@@ -178,7 +201,7 @@ mod tests {
     fn completed(found: Finding, calls: &Classified<'_>, nodes: usize, fault: &str) -> Finding {
         let mut found = Finding {
             witness: calls.iter().map(|it| it.invoked).collect(),
-            until: Nanos(99),
+            until: calls.table.end(),
             ..found
         };
         let meta = RunMeta {
@@ -234,6 +257,11 @@ mod tests {
                 "phantom-value",
                 json!([["write", 1], ["read", 7]]),
                 (None, Some(2), 3),
+            ),
+            (
+                "future-read",
+                json!([["read", 7], ["write", 7]]),
+                (None, Some(0), 1),
             ),
         ] {
             assert_eq!(shown(&of_register(code, &calls, 3, "")), wanted, "{calls}");

@@ -3,7 +3,7 @@
 //!
 //! Histories of other programs can be incomplete or ambiguous. This module handles them as follows, and [`Notes`] counts the
 //! changes:
-//! - Ops of the nemesis are left out, because it injects faults and makes no calls. Any other caller that has a name instead of a
+//! - Ops of the nemesis become faults, because it makes no calls. Any other caller that has a name instead of a
 //!   number gets a process number.
 //! - The order of events is the order of the text. If an index is missing or repeated, the event gets the next free one. If a
 //!   time is missing or runs backwards, the event gets the time of the event before it. (In Jepsen's histories, times can run
@@ -16,10 +16,11 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde_json::value::RawValue;
 
-use super::{Caller, Foreign, ForeignError, Format, Kind, Place, answers::Answers};
+use super::{Caller, Foreign, ForeignError, Format, Kind, Place, answers::Answers, nemesis};
 use crate::{
     Codec, Datum, Event, History, Index, Key, MALFORMED_ANSWER, Moment, Nanos, NodeId, Nodes,
-    Operation, Outcome, Process, Reason, brief::brief, history::Pairing, stand_ins::identity,
+    Operation, Outcome, Process, Reason, brief::brief, fault::FaultSpan, history::Pairing,
+    stand_ins::identity,
 };
 
 /// The key of the register in a history that has only one register and no name for it.
@@ -81,12 +82,14 @@ pub struct Imported<O: Operation> {
     pub history: History<O>,
     /// The changes.
     pub notes: Notes,
+    /// The faults of the nemesis. In a history without times, their times are the indices of the next events.
+    pub faults: Vec<FaultSpan>,
 }
 
 /// The changes that were needed to import a text. Each field counts the affected ops.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Notes {
-    /// Ops of the nemesis, which injects faults. They were left out.
+    /// Ops of the nemesis, which injects faults. They are no calls.
     pub of_others: u64,
     /// Reads of nil whose result is unknown.
     pub nil_reads: u64,
@@ -231,6 +234,8 @@ pub(super) struct Builder<O: Operation> {
     invoked: Option<i64>,
     /// A cache of the failure reasons that have an error class and no detail. Each is stored once.
     reasons: Vec<Reason>,
+    /// The ops of the nemesis, each with the index and the time of the event before it.
+    nemesis: Vec<(Option<(u32, u64)>, Foreign)>,
 }
 
 /// The first process number for callers that have a name instead of a number.
@@ -251,6 +256,7 @@ impl<O: Operation> Default for Builder<O> {
             completed: None,
             invoked: None,
             reasons: Vec::new(),
+            nemesis: Vec::new(),
         }
     }
 }
@@ -261,7 +267,7 @@ impl<O: Operation> Builder<O> {
         self.pairing.open(process)
     }
 
-    /// Returns the process of an op. If the op belongs to the nemesis, counts it and returns `None`.
+    /// Returns the process of an op. If the op belongs to the nemesis, keeps it and returns `None`.
     pub(super) fn process(&mut self, op: &Foreign) -> Result<Option<Process>, ForeignError> {
         let Some(process) = self.called(op)? else {
             return Ok(None);
@@ -301,6 +307,7 @@ impl<O: Operation> Builder<O> {
             }
             Caller::Other(_) => {
                 self.notes.of_others += 1;
+                self.nemesis.push((self.last, op.clone()));
                 Ok(None)
             }
         }
@@ -437,7 +444,17 @@ impl<O: Operation> Builder<O> {
     }
 
     pub(super) fn finish(self) -> Imported<O> {
+        let is_timed = self.last.is_some_and(|(_, time)| time > 0);
+        let ops = self.nemesis.into_iter().map(|(before, op)| {
+            let written = op.time.and_then(|time| u64::try_from(time).ok());
+            let at = match is_timed {
+                true => written.or(before.map(|it| it.1)),
+                false => before.map(|it| u64::from(it.0) + 1),
+            };
+            (Nanos(at.unwrap_or(0)), op)
+        });
         Imported {
+            faults: nemesis::faults(&Vec::from_iter(ops)),
             history: self.pairing.finish(Nodes::new(self.nodes)),
             notes: self.notes,
         }

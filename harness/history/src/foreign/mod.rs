@@ -29,6 +29,7 @@ mod edn;
 mod json;
 mod layout;
 mod log;
+mod nemesis;
 mod plume;
 mod reader;
 mod register;
