@@ -155,11 +155,6 @@ pub struct TargetConfig {
 }
 
 impl Config {
-    /// Returns true if the nodes were already running.
-    pub fn is_attached(&self) -> bool {
-        self.nodes.takes_only_calls
-    }
-
     /// Returns the reason why no faults may be injected, if there is one.
     pub fn forbids_faults(&self) -> Option<&'static str> {
         match self.allows_faults() {

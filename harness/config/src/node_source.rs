@@ -61,19 +61,6 @@ impl NodeSource {
             takes_only_calls: self == Self::Attached,
             has_few_faults: self == Self::Containers,
             runs_images: self == Self::Composed,
-            description: match self {
-                Self::Unnamed => "processes on one machine",
-                Self::Machines if config.cluster.lab.is_some() => {
-                    "Linux namespaces on one machine, each with its own network and files"
-                }
-                Self::Machines => "separate hosts",
-                Self::Supervised => "hosts on which the servers were already running",
-                Self::Containers => "containers, which keep their volumes from one run to the next",
-                Self::Composed => {
-                    "the images of a Compose file, in Linux namespaces on one machine"
-                }
-                Self::Attached => "servers that were already running",
-            },
         }
     }
 }
@@ -104,8 +91,6 @@ pub struct NodeCapabilities {
     pub has_few_faults: bool,
     /// Each node runs the image of one service. So their number is fixed, and only the members have the system's data.
     pub runs_images: bool,
-    /// The nodes, in words for a bug report.
-    pub description: &'static str,
 }
 
 impl NodeCapabilities {

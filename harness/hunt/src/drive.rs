@@ -87,10 +87,10 @@ struct Hunter<'a> {
     screen: Screen,
     signals: Arc<Signals>,
     began: Instant,
-    state: Mutex<State>,
+    state: Mutex<HuntState>,
 }
 
-struct State {
+struct HuntState {
     tally: Tally,
     /// What each job is doing.
     doing: Vec<String>,
@@ -269,7 +269,7 @@ impl Hunter<'_> {
         {
             return Ok(None);
         }
-        let State {
+        let HuntState {
             tally,
             room,
             evidence_clusters,
@@ -322,7 +322,7 @@ impl Hunter<'_> {
     }
 
     /// Returns true if the search ends before its budget.
-    fn is_over(&self, state: &State) -> bool {
+    fn is_over(&self, state: &HuntState) -> bool {
         let found = state.tally.record.hunt.count(Standing::New) > 0;
         state.failure.is_some() || found && self.terms.args.run.campaign.until_fail
     }
@@ -579,7 +579,7 @@ impl Hunter<'_> {
     }
 
     /// Writes the record and the page, and returns the path of the page.
-    fn save(&self, state: &mut State) -> Result<PathBuf, Failure> {
+    fn save(&self, state: &mut HuntState) -> Result<PathBuf, Failure> {
         let tally = &mut state.tally;
         tally.regroup();
         tally.record.hunt.seconds = self.began.elapsed().as_secs_f64();
@@ -628,7 +628,7 @@ impl Hunter<'_> {
         self.terms.budget.saturating_sub(self.began.elapsed())
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, HuntState> {
         self.state.lock()
     }
 }

@@ -112,7 +112,7 @@ pub(super) fn enter_checks(
 
 /// Closes the steps, faults and audits of a live run.
 pub(super) fn close(context: &RunContext, mut account: Account) -> Result<(), Failure> {
-    let dir = &context.watch.dir;
+    let dir = &context.monitor.dir;
     let mut faults = Record::read(dir.path())?.faults;
     faults.retain(FaultSpan::is_scheduled);
     let health = Health::read(dir.path())?;

@@ -65,7 +65,7 @@ pub(super) async fn audit(
     clients: &mut dyn ClientPool,
 ) -> Result<Audit, Failure> {
     let by = Recovering {
-        watch: context.watch.clone(),
+        monitor: context.monitor.clone(),
         injector: Arc::clone(&context.injector),
         settle: context.settle,
         blame: true,
@@ -92,13 +92,13 @@ pub(super) async fn last(
     hindrance: Option<&str>,
 ) -> Result<(), Failure> {
     if hindrance.is_none() {
-        context.watch.ui.phase(Audit::NAME, Duration::ZERO);
+        context.monitor.ui.phase(Audit::NAME, Duration::ZERO);
         by.injector = Arc::new(successor(context)?);
         // It dates the end of a process by its own last look.
         let look = |by: &Recovering| {
-            by.watch
+            by.monitor
                 .cluster
-                .on_each(by.watch.cluster.nodes(), |node, _| {
+                .on_each(by.monitor.cluster.nodes(), |node, _| {
                     Ok(by.injector.look_at(node))
                 })
         };
@@ -120,15 +120,17 @@ pub(super) async fn last(
 
 /// Returns an injector that follows the run's own.
 fn successor(context: &RunContext) -> Result<Injector, Failure> {
-    let RunContext { config, watch, .. } = context;
+    let RunContext {
+        config, monitor, ..
+    } = context;
     let deadman = match config.nodes.sets_up_servers && !config.nodes.has_own_lab() {
         true => {
-            let name = format!("{}-{}", watch.dir.id(), Audit::NAME);
-            DeadMan::new(watch.cluster.clone(), &name, config.cluster.lease.0)
+            let name = format!("{}-{}", monitor.dir.id(), Audit::NAME);
+            DeadMan::new(monitor.cluster.clone(), &name, config.cluster.lease.0)
         }
         false => DeadMan::none(),
     };
-    Ok(watch
+    Ok(monitor
         .with_plain_faults(deadman)?
         .with_residents(config.is_brisk()))
 }
@@ -163,7 +165,7 @@ struct Auditor<'a> {
 impl<'a> Auditor<'a> {
     fn new(context: &'a RunContext, by: &'a Recovering, clients: &'a mut dyn ClientPool) -> Self {
         let mut audit = Audit::default();
-        audit.from = context.watch.clock.now();
+        audit.from = context.monitor.clock.now();
         Self {
             context,
             by,
@@ -175,7 +177,8 @@ impl<'a> Auditor<'a> {
 
     async fn may_begin(&mut self) -> Result<(), EarlyEnd> {
         let config = self.context.config.clone();
-        let look = move |by: &Recovering| obstacle(&config, &by.watch.cluster, &*by.watch.system);
+        let look =
+            move |by: &Recovering| obstacle(&config, &by.monitor.cluster, &*by.monitor.system);
         match self.by.aside(look).await {
             Some(why) => Err(EarlyEnd::Because(why)),
             None if self.by.injector.outstanding().is_empty() => self.goes_on(),
@@ -201,8 +204,8 @@ impl<'a> Auditor<'a> {
 
     /// Lets each node lead its group.
     async fn take_turns(&mut self) -> Result<(), EarlyEnd> {
-        let watch = &self.context.watch;
-        let (cluster, system) = (&watch.cluster, &watch.system);
+        let monitor = &self.context.monitor;
+        let (cluster, system) = (&monitor.cluster, &monitor.system);
         let names = Vec::from_iter(cluster.nodes().iter().map(|it| it.name.clone()));
         let mut groups = match cluster.layout().groups() {
             [] => vec![Group::new("", "", names)],
@@ -213,7 +216,7 @@ impl<'a> Auditor<'a> {
             return Ok(());
         }
         let look =
-            |by: &Recovering| refusal(Kind::MoveLeader, &by.watch.cluster, &*by.watch.system);
+            |by: &Recovering| refusal(Kind::MoveLeader, &by.monitor.cluster, &*by.monitor.system);
         if let Some(why) = self.by.aside(look).await {
             self.audit
                 .lacks
@@ -266,10 +269,10 @@ impl<'a> Auditor<'a> {
 
     async fn note_leaders(&mut self) {
         let ask = |by: &Recovering| {
-            by.watch
+            by.monitor
                 .system
                 .primaries()?
-                .primaries(&by.watch.cluster)
+                .primaries(&by.monitor.cluster)
                 .ok()
         };
         let leaders = self.by.aside(ask).await.unwrap_or_default();
@@ -279,7 +282,7 @@ impl<'a> Auditor<'a> {
     /// Injects a fault and heals it. The inner error says why it was not seen to take effect.
     async fn strike(&mut self, spec: FaultSpec) -> Result<Result<(), String>, EarlyEnd> {
         self.goes_on()?;
-        let earlier = Record::read(self.context.watch.dir.path())?.faults;
+        let earlier = Record::read(self.context.monitor.dir.path())?.faults;
         let next = earlier.iter().map(|it| FaultId(it.id.0 + 1));
         let fault = next.fold(FIRST_FAULT, Ord::max);
         self.by
@@ -309,7 +312,7 @@ impl<'a> Auditor<'a> {
         let recovered = &self.recovered;
         let why = match () {
             () if self.by.stop.is_stopped() => "the run was stopped",
-            () if self.by.watch.so_far(|it| it.has_crashed()) != Some(false) => "a node crashed",
+            () if self.by.monitor.so_far(|it| it.has_crashed()) != Some(false) => "a node crashed",
             () if recovered.lost || recovered.failure.is_some() || !recovered.is_whole() => {
                 "the cluster did not recover"
             }
@@ -324,7 +327,7 @@ impl<'a> Auditor<'a> {
     }
 
     async fn writes(&mut self) -> Result<(), EarlyEnd> {
-        let now = self.by.watch.clock.now();
+        let now = self.by.monitor.clock.now();
         self.by
             .takes_writes(self.clients, now, &mut self.recovered)
             .await?;
@@ -337,7 +340,7 @@ impl<'a> Auditor<'a> {
 
     async fn reads(&mut self) -> Result<(), EarlyEnd> {
         if config::can_be_read(self.context.config.workload.0) {
-            let all = Vec::from_iter(0..self.by.watch.cluster.members().len());
+            let all = Vec::from_iter(0..self.by.monitor.cluster.members().len());
             self.clients
                 .step(&self.by.stop, (StepRequest::Glance, &all), self.by.settle)
                 .await?;
@@ -349,16 +352,16 @@ impl<'a> Auditor<'a> {
     async fn compare(&mut self) -> Result<(), EarlyEnd> {
         let is_first = !self.audit.restarted;
         let data = move |by: &Recovering| match is_first {
-            true => by.watch.digests(by.settle, true, &by.stop),
+            true => by.monitor.digests(by.settle, true, &by.stop),
             false => by
-                .watch
+                .monitor
                 .digests(CONVERGENCE_TIMEOUT.min(by.settle), false, &by.stop),
         };
         let data = self.by.aside(data).await;
         let nodes = self.agreeing("data", data)?;
         self.audit.data.extend(nodes);
         let lists = |by: &Recovering| {
-            by.watch
+            by.monitor
                 .catalogues(CONVERGENCE_TIMEOUT.min(by.settle), by.settle, &by.stop)
         };
         let lists = self.by.aside(lists).await;
@@ -374,7 +377,7 @@ impl<'a> Auditor<'a> {
             return Ok(Vec::new());
         };
         if let Some(of) = health::differing(&answer.digests).first() {
-            self.by.watch.record(&Entry::Digests(answer));
+            self.by.monitor.record(&Entry::Digests(answer));
             return Err(EarlyEnd::because(format!("the nodes differed in {of}")));
         }
         if let Some(node) = answer.stuck.first() {
@@ -392,8 +395,8 @@ impl<'a> Auditor<'a> {
 
     /// Records and tells what was done.
     fn close(self, ended: Result<(), EarlyEnd>) -> Result<Audit, Failure> {
-        let (watch, mut audit) = (&self.context.watch, self.audit);
-        (audit.until, audit.ended_well) = (watch.clock.now(), ended.is_ok());
+        let (monitor, mut audit) = (&self.context.monitor, self.audit);
+        (audit.until, audit.ended_well) = (monitor.clock.now(), ended.is_ok());
         let (why, failure) = match ended {
             Ok(()) => (None, self.recovered.failure),
             Err(EarlyEnd::Because(why)) => (Some(why), self.recovered.failure),
@@ -403,16 +406,16 @@ impl<'a> Auditor<'a> {
             .missed
             .extend(why.map(|why| format!("it ended early, because {why}")));
         for (what, compared) in [("data", &audit.data), ("catalogue", &audit.catalogues)] {
-            let names = watch.cluster.nodes().iter().map(|it| it.name.as_str());
+            let names = monitor.cluster.nodes().iter().map(|it| it.name.as_str());
             let others = Vec::from_iter(names.filter(|it| !compared.contains(*it))).join(" ");
-            if audit.ended_well && watch.cluster.nodes().len() > 1 && !others.is_empty() {
+            if audit.ended_well && monitor.cluster.nodes().len() > 1 && !others.is_empty() {
                 audit
                     .lacks
                     .push(format!("{others} gave no {what} to compare"));
             }
         }
-        watch.record(&Entry::Audit(audit.clone()));
-        watch.ui.note(&audit.words());
+        monitor.record(&Entry::Audit(audit.clone()));
+        monitor.ui.note(&audit.words());
         failure.map_or(Ok(audit), Err)
     }
 }

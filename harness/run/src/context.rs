@@ -45,7 +45,7 @@ pub(super) struct RunContext {
     /// The seed of the faults.
     pub(super) seed: u64,
     pub(super) injector: Arc<Injector>,
-    pub(super) watch: NodeMonitor,
+    pub(super) monitor: NodeMonitor,
     /// The calls of the first workload.
     pub(super) counters: Counters,
     /// Those of each workload.
@@ -134,7 +134,7 @@ impl RunContext {
         {
             it.make_impatient(impatient);
         }
-        let watch = watch(&config, &service, &ready.dir, &ready.cluster, clock, ui);
+        let monitor = monitor(&config, &service, &ready.dir, &ready.cluster, clock, ui);
         let first_fault = FirstFault::default();
         let sides = Sides {
             cut_off: Vec::from_iter(further.iter().chain([&clients]).map(|it| it.cut_off())),
@@ -145,7 +145,7 @@ impl RunContext {
         };
         let is_brisk = config.is_brisk();
         let injector = injector(
-            &watch,
+            &monitor,
             ready.capabilities,
             ready.deadman,
             &counters,
@@ -154,7 +154,7 @@ impl RunContext {
         )?;
         let (last_key, workload) = (clients.last_key(), config.workload.0);
         let ends = config.schedule.ends_at_a_crash(config.run.fail_fast);
-        let injector = watch.listen(
+        let injector = monitor.listen(
             injector
                 .following(Box::new(move || Some((workload, last_key.get()?))))
                 .mounting(ready.mounts)
@@ -180,7 +180,7 @@ impl RunContext {
             injection_error: OnceLock::new(),
             progress: OnceLock::new(),
             config,
-            watch,
+            monitor,
             counters,
             all_counters,
             further_rest,
@@ -201,7 +201,7 @@ impl RunContext {
                 nodes
                     .iter()
                     .copied()
-                    .filter(|at| *at < self.watch.cluster.members().len()),
+                    .filter(|at| *at < self.monitor.cluster.members().len()),
             )
         };
         Some(serving(nodes))
@@ -232,16 +232,16 @@ impl RunContext {
             stop.stopped().await;
             enough.stop();
         });
-        let silent = tokio::spawn(no_progress::watch(
+        let silent = tokio::spawn(no_progress::monitor(
             self.counters.clone(),
             Arc::clone(&self.first_fault),
             self.service.failings().recovers_within,
-            self.watch.clock,
+            self.monitor.clock,
             self.enough.clone(),
-            Arc::clone(&self.watch.ui),
+            Arc::clone(&self.monitor.ui),
         ));
         let playing = bug_report::caught_async(playing);
-        let worked = self.watch.during(&self.injector, playing).await.flatten();
+        let worked = self.monitor.during(&self.injector, playing).await.flatten();
         silent.abort();
         forward.abort();
         let is_silent = silent.await.unwrap_or(false);
@@ -331,7 +331,7 @@ pub(super) fn limits(config: &Config, service: &Service) -> Limits {
 }
 
 /// Begins to monitor the nodes, and records the terms on which they are judged.
-pub(super) fn watch(
+pub(super) fn monitor(
     config: &Config,
     service: &Service,
     dir: &RunDir,
@@ -345,7 +345,7 @@ pub(super) fn watch(
         settle(config, service),
         is_recovery_assumed(config, service),
     );
-    let watch = NodeMonitor {
+    let monitor = NodeMonitor {
         dir: dir.clone(),
         cluster: cluster.clone(),
         system: Arc::clone(service.system()),
@@ -359,7 +359,7 @@ pub(super) fn watch(
         dates_lines: Arc::new((has_words && !config.nodes.takes_only_calls).into()),
     };
     let nanos = |time: Duration| history::Nanos(time.as_nanos() as u64);
-    watch.record(&Entry::Terms(Terms {
+    monitor.record(&Entry::Terms(Terms {
         excuses_are_shared: false,
         warn_only: config.run.warn_only.clone(),
         fail_on_leads: config.run.fail_on_leads,
@@ -374,20 +374,20 @@ pub(super) fn watch(
         caveats: service.explanations().to_vec(),
         recovers_within: nanos(settle),
         is_recovery_assumed,
-        watched: watch.system.processes().is_some(),
+        watched: monitor.system.processes().is_some(),
         nodes: cluster.members().len(),
         goes_on: config.schedule.goes_on(),
     }));
     if !cluster.layout().is_empty() {
-        watch.record(&Entry::Groups {
+        monitor.record(&Entry::Groups {
             groups: cluster.layout().clone(),
         });
     }
     service
         .warnings()
         .iter()
-        .for_each(|it| watch.record(&Entry::Warning(it.clone())));
-    watch
+        .for_each(|it| monitor.record(&Entry::Warning(it.clone())));
+    monitor
 }
 
 fn unrecorded(error: impl std::fmt::Display) -> Failure {
@@ -395,15 +395,15 @@ fn unrecorded(error: impl std::fmt::Display) -> Failure {
 }
 
 fn injector(
-    watch: &NodeMonitor,
+    monitor: &NodeMonitor,
     capabilities: Capabilities,
     deadman: DeadMan,
     counters: &Counters,
     sides: Sides,
     are_many: bool,
 ) -> Result<Injector, Failure> {
-    let undo_log = UndoLog::open(&watch.dir.path().join(LEDGER)).map_err(unrecorded)?;
-    let (counters, clock, observer) = (counters.clone(), watch.clock, watch.clone());
+    let undo_log = UndoLog::open(&monitor.dir.path().join(LEDGER)).map_err(unrecorded)?;
+    let (counters, clock, observer) = (counters.clone(), monitor.clock, monitor.clone());
     let calls = move || {
         let outcomes = counters.snapshot().outcomes;
         (outcomes.total(), outcomes.ok)
@@ -417,8 +417,8 @@ fn injector(
         observer.follow(event);
     };
     let injector = Injector::new(
-        watch.cluster.clone(),
-        Arc::clone(&watch.system),
+        monitor.cluster.clone(),
+        Arc::clone(&monitor.system),
         capabilities,
         undo_log,
         deadman,

@@ -94,7 +94,7 @@ pub(crate) struct AnalyzedRun {
 /// A run whose system is up.
 pub(crate) struct Started {
     pub(crate) ready: PreparedRun,
-    pub(crate) sight: WatchedMoments,
+    pub(crate) watched_moments: WatchedMoments,
     /// The error with which a crash has kept the workload from being prepared. Only the nodes are judged then.
     pub(crate) unprepared: Option<Failure>,
 }
@@ -127,7 +127,7 @@ pub(crate) struct Recorded {
 pub(crate) fn workload(started: Started, ui: &Arc<Ui>) -> Result<Recorded, Failure> {
     let Started {
         ready,
-        sight,
+        watched_moments,
         unprepared,
     } = started;
     // From here on, commands apply and undo faults.
@@ -150,7 +150,7 @@ pub(crate) fn workload(started: Started, ui: &Arc<Ui>) -> Result<Recorded, Failu
     let has_turns = matches!(ready.config.schedule, Schedule::Sweep(_));
     let driving = drive(
         ready,
-        sight,
+        watched_moments,
         unprepared,
         clock,
         Arc::clone(ui),
@@ -217,7 +217,7 @@ pub(crate) fn analyze(recorded: Recorded, ui: &Ui) -> Result<AnalyzedRun, Failur
     // An orderly stop would change the data that shows a finding.
     let may_stop =
         report.findings.is_empty() && !(meta.interrupted || driven.unhealed || has_turns);
-    if may_stop && driven.watch.last_stop() | follower.search_all() {
+    if may_stop && driven.monitor.last_stop() | follower.search_all() {
         broken.extend(logs::collect(&cluster, &*system, &dir));
         (report, unsaved) = check()?;
     }
@@ -247,7 +247,7 @@ pub(super) fn circumstances(dir: &RunDir, meta: RunMeta) -> Result<RunRecord, Fa
 /// Opens the stage, lets the schedule play on it, and recovers. A way of choosing faults is a module with a function `play`.
 async fn drive(
     ready: PreparedRun,
-    sight: WatchedMoments,
+    watched_moments: WatchedMoments,
     unprepared: Option<Failure>,
     clock: RunClock,
     ui: Arc<Ui>,
@@ -255,8 +255,9 @@ async fn drive(
 ) -> Result<(WorkloadOutcome, LogFollower), Failure> {
     let (asked, positions) = (ready.asked.clone(), ready.logs_read.clone());
     let patterns = super::context::log_patterns(&ready.config, &ready.service);
-    let (context, mut clients, further) = RunContext::open(ready, sight, clock, &ui, stop).await?;
-    let of_logs = LogFollower::start(&context.watch, &context.config, patterns, positions);
+    let (context, mut clients, further) =
+        RunContext::open(ready, watched_moments, clock, &ui, stop).await?;
+    let of_logs = LogFollower::start(&context.monitor, &context.config, patterns, positions);
     let follower = ui.follow(&context.all_counters);
     ui.phase("workload", context.time());
     let playing = async {

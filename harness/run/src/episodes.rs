@@ -50,7 +50,7 @@ pub(super) fn with_switch(
     work: impl FnOnce(Option<Switch>) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     if !context.config.nodes.has_own_lab() {
-        context.watch.ui.note(
+        context.monitor.ui.note(
             "only a lab of the run's own has a switch. Here, each change of links takes about a second, cuts both directions and loses \
              data; the steps release, drip, strand, reset, sent, trickle and detain are left out",
         );
@@ -65,7 +65,7 @@ pub(super) fn with_switch(
             .ok()?
             .checked_sub(1)
     };
-    let numbers = Vec::from_iter(context.watch.cluster.nodes().iter().filter_map(number));
+    let numbers = Vec::from_iter(context.monitor.cluster.nodes().iter().filter_map(number));
     let ports = lab::Ports::open(numbers.iter().max().map_or(0, |it| it + 1))?;
     let (out, around, port_of) = (ports.clone(), ports.clone(), numbers.clone());
     let switch = Switch::new(move |to, frame| out.send(port_of[to], frame));
@@ -273,7 +273,7 @@ impl<'a> StoryRun<'a> {
             self.interpreter.progress().miss("no write succeeded");
         }
         let may_lack_leader =
-            self.context.watch.system.primaries().is_none() && !self.interpreter.is_quiet();
+            self.context.monitor.system.primaries().is_none() && !self.interpreter.is_quiet();
         let usual = || {
             let began = Instant::now();
             self.writes(nodes, self.interpreter.failover());
@@ -391,7 +391,7 @@ impl<'a> StoryRun<'a> {
     }
 
     fn is_whole(&self) -> bool {
-        self.interpreter.present().len() == self.context.watch.cluster.nodes().len()
+        self.interpreter.present().len() == self.context.monitor.cluster.nodes().len()
             && self.interpreter.troubled().is_empty()
             && self.interpreter.links().is_none()
     }
@@ -408,7 +408,7 @@ impl<'a> StoryRun<'a> {
     /// Waits for the cluster, and reads its nodes. Returns false if a node is broken. What it does wrong, the end of the run judges.
     fn look(&mut self) -> bool {
         let (context, has_changed) = (self.context, std::mem::take(&mut self.has_changed));
-        let (watch, is_whole) = (&context.watch, self.is_whole());
+        let (monitor, is_whole) = (&context.monitor, self.is_whole());
         // A node that is cut off may serve old data. Usually, it does not answer.
         if std::mem::take(&mut self.must_read_cut_off) {
             let cut_off = context.callable(&self.interpreter.cut_off(), &[]);
@@ -419,9 +419,9 @@ impl<'a> StoryRun<'a> {
         }
         if is_whole
             && has_changed
-            && watch
+            && monitor
                 .system
-                .check_health(&watch.cluster, context.settle)
+                .check_health(&monitor.cluster, context.settle)
                 .is_err()
         {
             return false;
@@ -430,15 +430,15 @@ impl<'a> StoryRun<'a> {
             self.read(&self.interpreter.present(), self.timeout());
         }
         // A fault such as a full disk may excuse the end of a server.
-        let (nodes, troubled) = (watch.cluster.nodes(), self.interpreter.troubled());
+        let (nodes, troubled) = (monitor.cluster.nodes(), self.interpreter.troubled());
         let is_gone = |node: &control::Node| {
             has_changed
                 && troubled.iter().all(|at| nodes[*at].name != node.name)
                 && context.injector.look_at(node) == ProcessState::Gone
         };
-        let gone = watch.cluster.on_each(nodes, |node, _| Ok(is_gone(node)));
+        let gone = monitor.cluster.on_each(nodes, |node, _| Ok(is_gone(node)));
         let is_gone = gone.into_iter().flatten().any(|is_gone| is_gone);
-        !(is_gone || is_whole && watch.differs(&context.enough))
+        !(is_gone || is_whole && monitor.differs(&context.enough))
     }
 
     fn audit(&self) -> bool {
@@ -567,7 +567,7 @@ impl<'a> StoryRun<'a> {
 
     /// Waits for a write. If the nodes must `agree`, also waits for a read on each, and for their digests.
     fn lack(&self, nodes: &[usize], agree: bool, within: Duration) -> Option<Obstacle> {
-        let (watch, began) = (&self.context.watch, Instant::now());
+        let (monitor, began) = (&self.context.monitor, Instant::now());
         if !self.writes(nodes, within) {
             return Some(Obstacle::Write);
         }
@@ -582,16 +582,20 @@ impl<'a> StoryRun<'a> {
         if let Some(node) = self.unread(nodes, timeout).filter(|_| self.all_read) {
             return Some(Obstacle::Read(node));
         }
-        let all = watch.cluster.nodes();
+        let all = monitor.cluster.nodes();
         // A server that refuses reads, or gets none, does not show by them that it is back.
-        let is_due = (!self.all_read || watch.cluster.members().len() < all.len())
+        let is_due = (!self.all_read || monitor.cluster.members().len() < all.len())
             && self.interpreter.has_restarted()
             && self.interpreter.links().is_none()
             && nodes.len() == all.len();
         if all
             .iter()
             .any(|node| self.context.injector.look_at(node) == ProcessState::Gone)
-            || is_due && watch.system.check_health(&watch.cluster, within).is_err()
+            || is_due
+                && monitor
+                    .system
+                    .check_health(&monitor.cluster, within)
+                    .is_err()
         {
             return Some(Obstacle::Health);
         }
@@ -601,10 +605,10 @@ impl<'a> StoryRun<'a> {
 
     /// Waits for the digests of these nodes, until `within` after the time at which the wait for the cluster `began`.
     fn lack_of_data(&self, nodes: &[usize], began: Instant, within: Duration) -> Option<Obstacle> {
-        let watch = &self.context.watch;
-        let (all, mut first) = (watch.cluster.nodes(), None);
+        let monitor = &self.context.monitor;
+        let (all, mut first) = (monitor.cluster.nodes(), None);
         loop {
-            let digests = match watch.system.replicas()?.digests(&watch.cluster) {
+            let digests = match monitor.system.replicas()?.digests(&monitor.cluster) {
                 Ok(digests) => digests,
                 // A server that has just started may give none yet. If that lasts, the end of the run says so.
                 Err(_) if began.elapsed() < self.interpreter.failover() => {
@@ -613,7 +617,7 @@ impl<'a> StoryRun<'a> {
                 }
                 Err(_) => return None,
             };
-            if !health::differing(&digests).is_empty() && watch.differs(&self.context.enough) {
+            if !health::differing(&digests).is_empty() && monitor.differs(&self.context.enough) {
                 return Some(Obstacle::Equality);
             }
             // A copy is behind only as long as it has not moved, and most others are at one position.
@@ -623,7 +627,7 @@ impl<'a> StoryRun<'a> {
                     .iter()
                     .filter(|other| (&other.of, &other.position) == (&it.of, &it.position))
                     .count()
-                    > watch
+                    > monitor
                         .cluster
                         .layout()
                         .group_of(&it.node)
@@ -646,7 +650,7 @@ impl<'a> StoryRun<'a> {
     /// Demands progress of these nodes. If there is none, heals the faults to see whether they were the cause, and records both.
     fn demand(&mut self, from: Nanos, nodes: &[usize], agree: bool) -> bool {
         let RunContext {
-            watch,
+            monitor,
             settle,
             enough,
             ..
@@ -656,9 +660,9 @@ impl<'a> StoryRun<'a> {
             Some(Obstacle::Health | Obstacle::Equality) => return false,
             Some(_) => {}
         }
-        let (waits, all) = (Waits::begin(watch), watch.cluster.nodes());
+        let (waits, all) = (Waits::begin(monitor), monitor.cluster.nodes());
         let mut stalled = Stalled::default();
-        match self.lack(nodes, agree, *settle * (watch.recovery_factor - 1)) {
+        match self.lack(nodes, agree, *settle * (monitor.recovery_factor - 1)) {
             None => return true,
             Some(_) if enough.is_stopped() => return false,
             Some(Obstacle::Health | Obstacle::Equality) => return false,
@@ -680,7 +684,7 @@ impl<'a> StoryRun<'a> {
                     (own.0, own.1, false)
                 }
                 false => {
-                    let member = watch.cluster.members().get(*at);
+                    let member = monitor.cluster.members().get(*at);
                     let own = member
                         .map(|_| self.client_control().replies(*at))
                         .unwrap_or_default();
@@ -688,7 +692,7 @@ impl<'a> StoryRun<'a> {
                 }
             };
             Asked {
-                seen: seen(watch, &all[*at].name, &refusal),
+                seen: seen(monitor, &all[*at].name, &refusal),
                 has_served,
                 refused,
             }
@@ -697,13 +701,13 @@ impl<'a> StoryRun<'a> {
             .filter(|at| !nodes.contains(at) && !self.interpreter.removed().contains(at));
         let writes = Writes {
             from,
-            until: watch.clock.now(),
+            until: monitor.clock.now(),
             taken: stalled.behind.is_some(),
             is_to_blame: true,
             nodes: nodes.iter().map(asked).collect(),
-            overload: waits.overload(watch),
+            overload: waits.overload(monitor),
         };
-        watch.record(&Entry::Standstill(Standstill {
+        monitor.record(&Entry::Standstill(Standstill {
             absent: absent.map(|at| all[at].name.clone()).collect(),
             writes,
         }));
@@ -714,7 +718,7 @@ impl<'a> StoryRun<'a> {
         stalled.is_cured = stalled.links.is_some()
             && self.interpreter.heal_all().is_ok()
             && self.lack(nodes, agree, *settle).is_none();
-        watch.record(&Entry::Stalled(stalled));
+        monitor.record(&Entry::Stalled(stalled));
         false
     }
 }

@@ -11,15 +11,15 @@ use super::monitor::NodeMonitor;
 const FULL: u64 = 1 << 20;
 
 /// Records each node on which the disk of the data or of a log is full.
-pub(super) fn look(watch: &NodeMonitor) {
-    watch
+pub(super) fn look(monitor: &NodeMonitor) {
+    monitor
         .cluster
-        .on_each(watch.cluster.nodes(), |node, remote| {
-            let logs = watch.growing_logs(node);
+        .on_each(monitor.cluster.nodes(), |node, remote| {
+            let logs = monitor.growing_logs(node);
             let folders = logs
                 .iter()
                 .filter_map(|it| Some(Path::new(it).parent()?.to_str()?.to_owned()));
-            let data = watch.system.data_files().map(|it| it.directories(node));
+            let data = monitor.system.data_files().map(|it| it.directories(node));
             let words = ["stat", "-f", "-c", "%a %S", "--"].map(str::to_owned);
             let ask = Command::new(
                 words
@@ -28,11 +28,11 @@ pub(super) fn look(watch: &NodeMonitor) {
                     .chain(data.unwrap_or_default()),
             );
             let ask = Command {
-                root: !watch.is_local,
+                root: !monitor.is_local,
                 ..ask.idempotent().deadline(Duration::from_secs(5))
             };
             if remote.exec(&ask)?.text().lines().any(is_full) {
-                watch.record(&Entry::DiskFull {
+                monitor.record(&Entry::DiskFull {
                     node: node.name.clone(),
                 });
             }

@@ -71,7 +71,7 @@ impl Recovered {
 /// The wait for a system after its faults.
 #[derive(Clone)]
 pub(super) struct Recovering {
-    pub(super) watch: NodeMonitor,
+    pub(super) monitor: NodeMonitor,
     pub(super) injector: Arc<Injector>,
     /// The recovery time of the system.
     pub(super) settle: Duration,
@@ -112,15 +112,15 @@ impl Recovering {
         calm: Nanos,
         recovered: &mut Recovered,
     ) -> Result<(), RunError> {
-        let watch = &self.watch;
+        let monitor = &self.monitor;
         let mut since = recovered.started.map_or(calm, |started| started.max(calm));
         // If the health check names the wrong node, the calls show which nodes serve.
-        let survey = recovered.is_unwell && watch.so_far(|it| it.knows_outages()) == Some(true);
+        let survey = recovered.is_unwell && monitor.so_far(|it| it.knows_outages()) == Some(true);
         let is_due = clients.wrote().is_some_and(|wrote| wrote < since);
         if !clients.knows_writes() || !survey && (recovered.lost || !is_due) {
             return Ok(());
         }
-        let (mut from, mut rounds, mut helps) = (watch.clock.now(), 0, 0);
+        let (mut from, mut rounds, mut helps) = (monitor.clock.now(), 0, 0);
         let (mut waits, mut tallies) = (None, Vec::new());
         if survey {
             tallies = clients
@@ -128,23 +128,23 @@ impl Recovering {
                 .await?;
             self.record(clients, from, since, tallies.clone(), None)
                 .await;
-            recovered.lost = watch.so_far(|excuses| excuses.is_lost()) == Some(true);
+            recovered.lost = monitor.so_far(|excuses| excuses.is_lost()) == Some(true);
         }
         while !recovered.lost && clients.wrote().is_some_and(|wrote| wrote < since) {
             // A server may crash at every write. That is one bug, and more writes would only cost the final reads.
-            if watch.so_far(|excuses| excuses.has_crashed()) == Some(true) {
+            if monitor.so_far(|excuses| excuses.has_crashed()) == Some(true) {
                 break;
             }
             let is_whole = self.blame && recovered.is_whole();
             if self.stop.is_stopped() || recovered.failure.is_some() {
                 return Ok(());
             }
-            if rounds >= if is_whole { watch.recovery_factor } else { 1 } {
+            if rounds >= if is_whole { monitor.recovery_factor } else { 1 } {
                 self.record(clients, from, since, tallies, waits).await;
                 return Ok(());
             }
             if rounds == 1 {
-                waits = Some(self.aside(|this| Waits::begin(&this.watch)).await);
+                waits = Some(self.aside(|this| Waits::begin(&this.monitor)).await);
             }
             tallies = clients
                 .write(&self.stop, (since, false), self.settle)
@@ -155,7 +155,7 @@ impl Recovering {
             let may_help = is_whole && helps < MOST_REPAIRS && clients.wrote() < Some(since);
             if may_help && !self.stop.is_stopped() && self.aside(help).await {
                 self.serves_again(recovered).await;
-                (from, rounds, helps) = (watch.clock.now(), 0, helps + 1);
+                (from, rounds, helps) = (monitor.clock.now(), 0, helps + 1);
                 since = from;
             }
         }
@@ -167,7 +167,7 @@ impl Recovering {
 
     /// Finds out whether a restart ends an outage that has followed errors of a disk or the like, and records that.
     pub(super) async fn try_restart(&self, clients: &mut dyn ClientPool) -> Result<(), RunError> {
-        let mut faults = Record::read(self.watch.dir.path())
+        let mut faults = Record::read(self.monitor.dir.path())
             .map(|it| it.faults)
             .unwrap_or_default();
         faults.retain(|it| {
@@ -181,7 +181,7 @@ impl Recovering {
             return Ok(());
         };
         let restart = move |this: &Self| {
-            let cluster = &this.watch.cluster;
+            let cluster = &this.monitor.cluster;
             let struck = Vec::from_iter(
                 cluster
                     .nodes()
@@ -195,10 +195,10 @@ impl Recovering {
             is_well.then(|| struck.iter().map(|it| it.name.clone()).collect())
         };
         if let Some(nodes) = self.aside(restart).await {
-            let now = self.watch.clock.now();
+            let now = self.monitor.clock.now();
             clients.write(&self.stop, (now, false), self.settle).await?;
             if clients.wrote() >= Some(now) {
-                self.watch.record(&Entry::Cured {
+                self.monitor.record(&Entry::Cured {
                     nodes,
                     after,
                     since,
@@ -218,19 +218,19 @@ impl Recovering {
         waits: Option<Waits>,
     ) {
         let taken = clients.wrote() >= Some(since);
-        let record = move |Self { watch, blame, .. }: &Self| {
+        let record = move |Self { monitor, blame, .. }: &Self| {
             let asked = |(node, tally): (&Node, &Tally)| Asked {
-                seen: seen(watch, &node.name, &tally.refusal),
+                seen: seen(monitor, &node.name, &tally.refusal),
                 has_served: tally.succeeded > 0,
                 refused: tally.refused,
             };
-            watch.record(&Entry::Writes(Writes {
+            monitor.record(&Entry::Writes(Writes {
                 from,
-                until: watch.clock.now(),
+                until: monitor.clock.now(),
                 taken,
                 is_to_blame: *blame,
-                overload: waits.and_then(|waits| waits.overload(watch)),
-                nodes: (watch.cluster.nodes().iter().zip(&tallies))
+                overload: waits.and_then(|waits| waits.overload(monitor)),
+                nodes: (monitor.cluster.nodes().iter().zip(&tallies))
                     .map(asked)
                     .collect(),
             }));
@@ -240,7 +240,7 @@ impl Recovering {
 
     /// Restarts the nodes that refuse writes by design. Returns whether there were any, or whether a process has ended.
     fn help(&self, tallies: &[Tally]) -> bool {
-        let nodes = self.watch.cluster.nodes();
+        let nodes = self.monitor.cluster.nodes();
         let refusal = |node: &Node| {
             let index = nodes.iter().position(|other| other == node)?;
             Some(tallies.get(index)?.refusal.clone())
@@ -252,27 +252,28 @@ impl Recovering {
     /// Restarts each node that has stopped serving by design, but only once in a run. `answer` returns what a node has said to a
     /// client or to the health check. Returns whether any node was restarted.
     fn restart_stopped(&self, answer: impl Fn(&Node) -> Option<String> + Sync) -> bool {
-        let watch = &self.watch;
-        if watch.system.processes().is_none() || watch.so_far(|it| it.knows_outages()) != Some(true)
+        let monitor = &self.monitor;
+        if monitor.system.processes().is_none()
+            || monitor.so_far(|it| it.knows_outages()) != Some(true)
         {
             return false;
         }
-        let each = watch.cluster.on_each(watch.cluster.nodes(), |node, _| {
-            let seen = seen(watch, &node.name, &answer(node).unwrap_or_default());
-            let at = watch.clock.now();
-            let why = watch.so_far(|excuses| excuses.to_restart(&seen, at));
+        let each = monitor.cluster.on_each(monitor.cluster.nodes(), |node, _| {
+            let seen = seen(monitor, &node.name, &answer(node).unwrap_or_default());
+            let at = monitor.clock.now();
+            let why = monitor.so_far(|excuses| excuses.to_restart(&seen, at));
             let Some(why) = why.flatten() else {
                 return Ok(false);
             };
-            let name = watch.system.name();
-            (watch.ui).note(&format!("starting {name} on {node} again, because {why}"));
+            let name = monitor.system.name();
+            (monitor.ui).note(&format!("starting {name} on {node} again, because {why}"));
             // If the process does not stay, the next look finds it gone.
             if let Err(why) = self.injector.restart(node) {
-                (watch.ui).warn(&format!("cannot restart {name} on {node}: {why}"));
+                (monitor.ui).warn(&format!("cannot restart {name} on {node}: {why}"));
                 return Ok(false);
             }
             let node = seen.node;
-            watch.record(&Entry::Restart(Restart { node, at, why }));
+            monitor.record(&Entry::Restart(Restart { node, at, why }));
             Ok(true)
         });
         each.into_iter().flatten().any(|restarted| restarted)
@@ -280,20 +281,23 @@ impl Recovering {
 
     /// Runs the health check. Returns `None` if the run is stopped meanwhile; the check then ends by itself.
     fn check_health(&self, within: Duration) -> Option<Result<(), Illness>> {
-        let (system, cluster) = (Arc::clone(&self.watch.system), self.watch.cluster.clone());
+        let (system, cluster) = (
+            Arc::clone(&self.monitor.system),
+            self.monitor.cluster.clone(),
+        );
         let patient = || (!self.stop.is_stopped()).then_some(()).ok_or(());
         while_patient(move || system.check_health(&cluster, within), patient).ok()
     }
 
     fn recover(&self) -> Recovered {
         let Self {
-            watch,
+            monitor,
             injector,
             stop,
             ..
         } = self;
-        let (cluster, from, began) = (&watch.cluster, watch.clock.now(), Instant::now());
-        let mut wait = RecoveryWait::new(self.settle, watch.recovery_factor);
+        let (cluster, from, began) = (&monitor.cluster, monitor.clock.now(), Instant::now());
+        let mut wait = RecoveryWait::new(self.settle, monitor.recovery_factor);
         let mut recovered = Recovered::default();
         let (mut down, mut illness, mut waits) = (Vec::new(), None, None);
         let blame = loop {
@@ -307,16 +311,16 @@ impl Recovering {
             let tended = cluster.on_each(cluster.nodes(), |node, _| Ok(tend(node)));
             let mut blame = self.blame;
             for (node, (life, stays)) in cluster.nodes().iter().zip(tended.into_iter().flatten()) {
-                blame &= life != ProcessState::Unseen || watch.system.processes().is_none();
+                blame &= life != ProcessState::Unseen || monitor.system.processes().is_none();
                 if life == ProcessState::Gone {
                     wait.ended(&node.name, began.elapsed());
-                    (recovered.started, illness, waits) = (Some(watch.clock.now()), None, None);
+                    (recovered.started, illness, waits) = (Some(monitor.clock.now()), None, None);
                 }
                 match stays {
                     Ok(true) => {}
                     Ok(false) => down.push(node.name.clone()),
                     Err(why) => {
-                        let what = format!("cannot start {} again: {why}", watch.system.name());
+                        let what = format!("cannot start {} again: {why}", monitor.system.name());
                         recovered.failure = Some(Failure::infrastructure(what));
                     }
                 }
@@ -331,7 +335,7 @@ impl Recovering {
             };
             if blame && complaint.is_some() && !stop.is_stopped() && self.restart_stopped(answer) {
                 wait.started(began.elapsed());
-                (recovered.started, illness, waits) = (Some(watch.clock.now()), None, None);
+                (recovered.started, illness, waits) = (Some(monitor.clock.now()), None, None);
             }
             let within = match wait.next(began.elapsed(), blame, stop.is_stopped()) {
                 Step::Over => break blame,
@@ -345,7 +349,7 @@ impl Recovering {
                 continue;
             };
             if illness.is_some() && waits.is_none() {
-                waits = Some(Waits::begin(watch));
+                waits = Some(Waits::begin(monitor));
             }
             let Some(answer) = self.check_health(within) else {
                 break blame;
@@ -363,7 +367,7 @@ impl Recovering {
         let complaint = illness.as_ref().map(complaint);
         let may_be_late = !matches!(illness, Some(Illness::Loss(_)));
         if let Some(why) = illness.map(Illness::into_error) {
-            (watch.ui).warn(&format!(
+            (monitor.ui).warn(&format!(
                 "the cluster did not recover within {waited:?}: {why}"
             ));
         }
@@ -373,20 +377,20 @@ impl Recovering {
         let unwell = complaint.flatten().map(|(named, answer)| {
             let nodes = cluster.nodes();
             let node = nodes.iter().find(|node| node.name == named);
-            let waits = may_be_late.then(|| waits.unwrap_or_else(|| Waits::begin(watch)));
+            let waits = may_be_late.then(|| waits.unwrap_or_else(|| Waits::begin(monitor)));
             Unwell {
-                overload: waits.and_then(|waits| waits.overload(watch)),
-                ..seen(watch, &node.unwrap_or(&nodes[0]).name, &answer)
+                overload: waits.and_then(|waits| waits.overload(monitor)),
+                ..seen(monitor, &node.unwrap_or(&nodes[0]).name, &answer)
             }
         });
-        let until = watch.clock.now();
-        watch.record(&Entry::Recovery(Recovery {
+        let until = monitor.clock.now();
+        monitor.record(&Entry::Recovery(Recovery {
             from,
             until,
             down,
             unwell,
         }));
-        recovered.lost = watch.so_far(|excuses| excuses.is_lost()) == Some(true);
+        recovered.lost = monitor.so_far(|excuses| excuses.is_lost()) == Some(true);
         if recovered.is_down && !recovered.lost {
             // The run goes on without that node. The others still need their time, and only the health check can wait for them.
             self.check_health(self.settle);
@@ -411,11 +415,11 @@ pub(super) fn complaint(illness: &Illness) -> Option<(String, String)> {
 }
 
 /// Describes a node that has given this answer.
-pub(super) fn seen(watch: &NodeMonitor, node: &str, answer: &str) -> Unwell {
+pub(super) fn seen(monitor: &NodeMonitor, node: &str, answer: &str) -> Unwell {
     Unwell {
         answer: files::secrets::quoted(answer).into_owned(),
-        said: watch.words(node, |logs| {
-            let words = watch.so_far(|it| it.words_of_running(logs));
+        said: monitor.words(node, |logs| {
+            let words = monitor.so_far(|it| it.words_of_running(logs));
             words.unwrap_or_else(|| LastWords::of(logs))
         }),
         ..Unwell::named(node)

@@ -34,7 +34,7 @@ use super::{
 
 /// A monitor with a temporary folder.
 pub struct IdleMonitor {
-    pub(super) watch: NodeMonitor,
+    pub(super) monitor: NodeMonitor,
     injector: Injector,
     _place: tempfile::TempDir,
 }
@@ -51,7 +51,7 @@ impl IdleMonitor {
         })?;
         let now = chrono::Utc::now();
         let dir = Store::open(place.path())?.create("look", "none", now, &run_suffix(now, 0))?;
-        let watch = context::watch(
+        let monitor = context::monitor(
             config,
             service,
             &dir,
@@ -60,25 +60,25 @@ impl IdleMonitor {
             &Arc::new(ui.muted()),
         );
         Ok(Self {
-            injector: watch.without_faults(place.path())?,
-            watch,
+            injector: monitor.without_faults(place.path())?,
+            monitor,
             _place: place,
         })
     }
 
     /// Returns whether a process has ended since the system's start.
     pub(super) fn look(&self) -> Result<bool, Failure> {
-        for node in self.watch.cluster.nodes() {
+        for node in self.monitor.cluster.nodes() {
             self.injector.look_at(node);
         }
-        self.watch.count_all_dead();
-        Ok(!Health::read(self.watch.dir.path())?.exits().is_empty())
+        self.monitor.count_all_dead();
+        Ok(!Health::read(self.monitor.dir.path())?.exits().is_empty())
     }
 
     /// Looks at the servers, stops them, and returns the first crash in words.
     pub fn conclude(&self) -> Result<Option<String>, Failure> {
         self.look()?;
-        self.watch.last_stop();
+        self.monitor.last_stop();
         self.crash()
     }
 
@@ -95,7 +95,7 @@ impl IdleMonitor {
                 cluster, clock, ui, ..
             },
             mut order,
-        ) = (&self.watch, order.clone());
+        ) = (&self.monitor, order.clone());
         for (path, value) in [
             ("workload", workload),
             ("faults", "none"),
@@ -121,12 +121,12 @@ impl IdleMonitor {
         };
         let (dir, mut meta) = RunDescription::of(&order).open(&known, terminal, ui)?;
         for file in [HEALTH, HISTORY] {
-            std::fs::copy(self.watch.dir.path().join(file), dir.path().join(file)).map_err(
+            std::fs::copy(self.monitor.dir.path().join(file), dir.path().join(file)).map_err(
                 |e| Failure::infrastructure(format!("cannot keep the record of a crash: {e}")),
             )?;
         }
         // A report can do without these files.
-        logs::collect(cluster, &*self.watch.system, &dir);
+        logs::collect(cluster, &*self.monitor.system, &dir);
         if let Some(file) = &nodes.adapter {
             for size in [adapter_copy::Size::Small, adapter_copy::Size::Large] {
                 adapter_copy::adapter(
@@ -155,10 +155,10 @@ impl IdleMonitor {
     /// Returns the first crash that was seen, in words, if it would fail a run.
     pub(super) fn crash(&self) -> Result<Option<String>, Failure> {
         let mut run = RunRecord {
-            health: Health::read(self.watch.dir.path())?,
+            health: Health::read(self.monitor.dir.path())?,
             ..RunRecord::default()
         };
-        self.watch.system.name().clone_into(&mut run.meta.target);
+        self.monitor.system.name().clone_into(&mut run.meta.target);
         if !health::Excuses::of(&run.health, &[]).is_some_and(|it| it.has_crashed()) {
             return Ok(None);
         }

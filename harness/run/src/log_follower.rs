@@ -52,7 +52,7 @@ struct Pass {
 pub(super) struct LogFollower(Arc<FollowerState>);
 
 struct FollowerState {
-    watch: NodeMonitor,
+    monitor: NodeMonitor,
     positions: Positions,
     patterns: Vec<String>,
     /// The search of each log of each node. One thread at a time reads a node.
@@ -66,27 +66,30 @@ struct FollowerState {
 
 impl LogFollower {
     pub(super) fn start(
-        watch: &NodeMonitor,
+        monitor: &NodeMonitor,
         config: &Config,
         patterns: Vec<String>,
         positions: Positions,
     ) -> Self {
-        let nodes = watch.cluster.nodes();
+        let nodes = monitor.cluster.nodes();
         let shared = Arc::new(FollowerState {
-            watch: watch.clone(),
+            monitor: monitor.clone(),
             positions,
             patterns,
             searches: nodes
                 .iter()
                 .map(|it| (it.name.clone(), Mutex::default()))
                 .collect(),
-            is_disposable: config.nodes.has_own_lab() || watch.is_local,
+            is_disposable: config.nodes.has_own_lab() || monitor.is_local,
             is_library: config.nodes.takes_only_calls
                 && registry::is_adapter(&config.target.adapter)
                 && provision::adapter_file(config).is_ok_and(|it| it.is_library()),
             is_over: AtomicBool::new(false),
         });
-        for node in nodes.iter().filter(|it| !watch.growing_logs(it).is_empty()) {
+        for node in nodes
+            .iter()
+            .filter(|it| !monitor.growing_logs(it).is_empty())
+        {
             // A thread that waits must not keep the connections to the nodes open.
             let (weak, node) = (Arc::downgrade(&shared), node.clone());
             std::thread::spawn(move || {
@@ -105,11 +108,11 @@ impl LogFollower {
 
     /// Searches all that the nodes have logged so far. Returns whether there was anything new to record.
     pub(super) fn search_all(&self) -> bool {
-        let cluster = &self.0.watch.cluster;
+        let cluster = &self.0.monitor.cluster;
         let each = cluster.on_each(cluster.nodes(), |node, _| {
             Ok(self.0.catch_up(node, true).has_news)
         });
-        self.0.watch.record(&Entry::LogsSearched);
+        self.0.monitor.record(&Entry::LogsSearched);
         each.into_iter().flatten().any(|has_news| has_news)
     }
 }
@@ -127,20 +130,24 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl FollowerState {
     /// Searches the new lines of a node, all of them only if it `is_last`.
     fn catch_up(&self, node: &Node, is_last: bool) -> Pass {
-        let (watch, mut searches) = (&self.watch, locked(&self.searches[&node.name]));
-        let (mut all, began, now) = (watch.growing_logs(node), Instant::now(), watch.clock.now());
-        let sizes = watch.mark_all(node, &all).unwrap_or_default();
+        let (monitor, mut searches) = (&self.monitor, locked(&self.searches[&node.name]));
+        let (mut all, began, now) = (
+            monitor.growing_logs(node),
+            Instant::now(),
+            monitor.clock.now(),
+        );
+        let sizes = monitor.mark_all(node, &all).unwrap_or_default();
         let mut pause = (began.elapsed() * 20).clamp(POLL_INTERVALS.0, POLL_INTERVALS.1);
-        let (remote, mut renewal) = (&**watch.cluster.remote(&node.name), None);
+        let (remote, mut renewal) = (&**monitor.cluster.remote(&node.name), None);
         if is_last {
-            renewal = watch
+            renewal = monitor
                 .system
                 .renew_logs(node)
                 .and_then(|it| remote.run(&it).err());
-            all = watch.system.log_files(node);
+            all = monitor.system.log_files(node);
             all.retain(|it| logs::is_log(it));
         }
-        let daemon = watch.system.processes().and_then(|it| it.as_daemon(node));
+        let daemon = monitor.system.processes().and_then(|it| it.as_daemon(node));
         let mut entries = Vec::new();
         for log in all {
             let (key, file) = (
@@ -154,7 +161,7 @@ impl FollowerState {
                 .cloned()
                 .unwrap_or_default();
             let mut lines = Searching {
-                watch,
+                monitor,
                 node: &node.name,
                 log: &log,
                 caught_up: progress.caught_up,
@@ -165,7 +172,7 @@ impl FollowerState {
             let mut reader = LogReader {
                 remote,
                 path: &log,
-                root: !watch.is_local,
+                root: !monitor.is_local,
                 is_ours: self.is_disposable || daemon.as_ref().is_some_and(|it| it.log == log),
                 position: &mut progress.position,
                 lines: &mut lines,
@@ -193,7 +200,7 @@ impl FollowerState {
         }
         let file = format!("{COMPLAINTS}/{}.log", node.name);
         if self.is_library && !searches.contains_key(&file) {
-            let text = std::fs::read(watch.dir.path().join(&file)).unwrap_or_default();
+            let text = std::fs::read(monitor.dir.path().join(&file)).unwrap_or_default();
             let mut search = LogSearch::new(&node.name, &file, &self.patterns);
             let mut found = search.search(&text, |_| None);
             // schism closes the output of a program whose call has timed out.
@@ -201,7 +208,7 @@ impl FollowerState {
             entries.extend(found.into_iter().map(Entry::Logged));
             searches.insert(file, search);
         }
-        entries.iter().for_each(|it| watch.record(it));
+        entries.iter().for_each(|it| monitor.record(it));
         Pass {
             pause,
             has_news: !entries.is_empty(),
@@ -211,7 +218,7 @@ impl FollowerState {
 
 /// Searches the lines of one log, and notes what is to be recorded.
 struct Searching<'a> {
-    watch: &'a NodeMonitor,
+    monitor: &'a NodeMonitor,
     node: &'a str,
     log: &'a str,
     caught_up: history::Nanos,
@@ -223,10 +230,10 @@ struct Searching<'a> {
 
 impl Lines for Searching<'_> {
     fn take(&mut self, text: &[u8], offset: Option<u64>) {
-        let (marks, had_overflowed) = (&self.watch.marks, self.search.has_overflowed);
+        let (marks, had_overflowed) = (&self.monitor.marks, self.search.has_overflowed);
         let written = |at: usize| match offset {
             Some(offset) => marks.written_at(self.node, self.log, offset + at as u64),
-            None => Some(Written(self.caught_up, self.watch.clock.now())),
+            None => Some(Written(self.caught_up, self.monitor.clock.now())),
         };
         let found = self.search.search(text, written);
         self.entries.extend(found.into_iter().map(Entry::Logged));
@@ -237,7 +244,7 @@ impl Lines for Searching<'_> {
     }
 
     fn rotated(&mut self) {
-        self.watch.marks.keep_last(self.node, self.log);
+        self.monitor.marks.keep_last(self.node, self.log);
     }
 
     fn gap(&mut self, why: Gap) {

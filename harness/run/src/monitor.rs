@@ -82,13 +82,13 @@ impl NodeMonitor {
         if let Some(token) = fail_fast {
             self.deaths.fail_fast.get_or_init(|| token);
         }
-        let watch = self.clone();
-        let injector = injector.retrying(move |it| watch.record(&Entry::Retried(it.clone())));
-        let watch = self.clone();
+        let monitor = self.clone();
+        let injector = injector.retrying(move |it| monitor.record(&Entry::Retried(it.clone())));
+        let monitor = self.clone();
         injector.watching(Arc::new(move |process_event| match process_event {
             ProcessEvent::Excused(fault, nodes, allowances) => {
-                watch.dates_lines.store(true, Ordering::Relaxed);
-                watch.record(&Entry::Excused(FaultExcuses {
+                monitor.dates_lines.store(true, Ordering::Relaxed);
+                monitor.record(&Entry::Excused(FaultExcuses {
                     fault,
                     nodes,
                     allowances,
@@ -97,10 +97,10 @@ impl NodeMonitor {
             ProcessEvent::Exit(exit) => {
                 let what = format!(
                     "{} on {} has ended by itself",
-                    watch.system.name(),
+                    monitor.system.name(),
                     exit.node
                 );
-                watch.has_ended(&watch.with_words(exit), &what);
+                monitor.has_ended(&monitor.with_words(exit), &what);
             }
         }))
     }
@@ -112,12 +112,12 @@ impl NodeMonitor {
 
     /// Returns an injector for faults that need no tools, such as a kill. They join the run's record and its undo log.
     pub(super) fn with_plain_faults(&self, deadman: DeadMan) -> Result<Injector, Failure> {
-        let watch = self.clone();
+        let monitor = self.clone();
         let on_step = move |event: &FaultEvent| {
-            if let Err(e) = watch.dir.append_json(FAULTS, event) {
-                let _ = watch.unrecorded.set(e.to_string());
+            if let Err(e) = monitor.dir.append_json(FAULTS, event) {
+                let _ = monitor.unrecorded.set(e.to_string());
             }
-            watch.ui.fault(event, false);
+            monitor.ui.fault(event, false);
         };
         self.injector(self.dir.path(), deadman, Arc::new(on_step))
     }
@@ -253,18 +253,18 @@ impl NodeMonitor {
         let over = StopToken::new();
         let keep_looking = |node: &Node| {
             let (injector, node, over) = (Arc::clone(injector), node.clone(), over.clone());
-            let watch = self.clone();
+            let monitor = self.clone();
             tokio::spawn(async move {
                 let mut pause = POLL_INTERVALS.0;
                 while !over.is_stopped() {
                     let _ = tokio::time::timeout(pause, over.stopped()).await;
                     let (injector, node, began) =
                         (Arc::clone(&injector), node.clone(), Instant::now());
-                    let watch = watch.clone();
+                    let monitor = monitor.clone();
                     let look = move || {
                         injector.look_at(&node);
                         let took = began.elapsed();
-                        watch.count_dead(&node, false);
+                        monitor.count_dead(&node, false);
                         took
                     };
                     // Looking must not load the machine. It is expensive if each look starts a client such as kubectl.

@@ -24,7 +24,7 @@ const LISTED_ERRORS: usize = 3;
 pub(super) type FirstFault = Arc<OnceLock<Nanos>>;
 
 /// Stops the workload if no call succeeds, and says why. Returns true if it did so.
-pub(super) async fn watch(
+pub(super) async fn monitor(
     counters: Counters,
     first_fault: FirstFault,
     recovers_within: Duration,

@@ -24,11 +24,11 @@ pub(super) struct Waits {
 }
 
 impl Waits {
-    pub(super) fn begin(watch: &NodeMonitor) -> Self {
+    pub(super) fn begin(monitor: &NodeMonitor) -> Self {
         let began = Instant::now();
-        let cluster = &watch.cluster;
+        let cluster = &monitor.cluster;
         let each = cluster.on_each(cluster.nodes(), |node, remote| {
-            let look = watch.system.processes().and_then(|it| it.waits(node));
+            let look = monitor.system.processes().and_then(|it| it.waits(node));
             let said = look.map(|look| remote.exec(&look)).transpose()?;
             Ok(threads(&node.name, &said.unwrap_or_default().text()))
         });
@@ -37,9 +37,9 @@ impl Waits {
     }
 
     /// Says which server has mostly waited since the beginning, if one has.
-    pub(super) fn overload(&self, watch: &NodeMonitor) -> Option<String> {
+    pub(super) fn overload(&self, monitor: &NodeMonitor) -> Option<String> {
         std::thread::sleep(SHORTEST.saturating_sub(self.began.elapsed()));
-        let now = Self::begin(watch);
+        let now = Self::begin(monitor);
         starved(&self.threads, &now.threads, now.began - self.began)
     }
 }

@@ -22,8 +22,10 @@ pub(super) async fn play(
     spec: &ScheduleSpec,
     clients: &mut dyn ClientPool,
 ) -> Result<Window, Failure> {
-    let RunContext { config, watch, .. } = context;
-    let (nodes, time) = (watch.cluster.nodes().to_vec(), context.time());
+    let RunContext {
+        config, monitor, ..
+    } = context;
+    let (nodes, time) = (monitor.cluster.nodes().to_vec(), context.time());
     let until = Nanos(time.as_nanos() as u64);
     let mut plan = Schedule::arranged(spec, &config.faults, until, context.seed)
         .map_err(|e| Failure::usage(e.to_string()))?
@@ -32,9 +34,9 @@ pub(super) async fn play(
         plan = plan.widened();
     }
     context.progress.get_or_init(|| plan.progress());
-    let mut timeout = STEP_TIMEOUT + watch.cluster.slack() * 4;
+    let mut timeout = STEP_TIMEOUT + monitor.cluster.slack() * 4;
     if config.nodes.hosts > 0 && config.faults.kinds().contains(&Kind::Power) {
-        timeout += watch.cluster.boots_within();
+        timeout += monitor.cluster.boots_within();
     }
     let limits = Limits {
         op_deadline: timeout,
@@ -43,14 +45,14 @@ pub(super) async fn play(
         ..Limits::default()
     };
     let names = Nodes::new(nodes.iter().map(|it| &it.name));
-    let notices = Notices::new(&(watch.ui.clone() as Arc<dyn Listener>), &names);
+    let notices = Notices::new(&(monitor.ui.clone() as Arc<dyn Listener>), &names);
     let sinks: Vec<Box<dyn Sink<_>>> = vec![
         Box::new(notices),
-        Box::new(super::nemesis_log::NemesisLog::new(&watch.dir)),
+        Box::new(super::nemesis_log::NemesisLog::new(&monitor.dir)),
     ];
     let target = Arc::new(Injecting(Arc::clone(&context.injector)));
     let (workers, enough) = (plan.workers().max(1), context.enough.clone());
-    let mut nemesis = Driver::new(target, nodes, workers, limits, watch.clock, sinks)?;
+    let mut nemesis = Driver::new(target, nodes, workers, limits, monitor.clock, sinks)?;
     let faults = async move {
         let ended = nemesis.run(Box::new(plan), &enough, time + timeout).await;
         ended.and(nemesis.close().await).map_err(|e| e.to_string())

@@ -67,7 +67,7 @@ pub fn probe_workloads(
             .called(&format!("{}_{number}", space.name))
             .service()?;
         let monitor = IdleMonitor::new(config, &nodes.service, cluster, ui)?;
-        let tried = try_out(config, name, &service, &monitor.watch);
+        let tried = try_out(config, name, &service, &monitor.monitor);
         if let Err(e) = service.system().stop(cluster)
             && nodes.space.is_some()
         {
@@ -78,7 +78,7 @@ pub fn probe_workloads(
         all.workloads.report(Sort::Workload, name, state, why);
         needs_start = monitor.look()?;
         if number + 1 == names.len() {
-            monitor.watch.last_stop();
+            monitor.monitor.last_stop();
         }
         if let Some(crash) = monitor.crash()? {
             keep(name, &monitor)?;
@@ -128,7 +128,7 @@ fn try_out(
     config: &Config,
     name: &'static str,
     service: &Service,
-    watch: &NodeMonitor,
+    monitor: &NodeMonitor,
 ) -> Result<(State, String), Failure> {
     let subject = analysis::named(name)?;
     let (driven, settings) = subject
@@ -136,10 +136,10 @@ fn try_out(
         .map(|it| it.driven)
         .zip(config.workloads.of(WorkloadName(name)))
         .expect("a client serves it");
-    let prepared = driven.prepare(service, &settings, watch.cluster.members(), LONGEST);
+    let prepared = driven.prepare(service, &settings, monitor.cluster.members(), LONGEST);
     let runtime = tokio::runtime::Runtime::new()
         .map_err(|e| Failure::infrastructure(format!("cannot try the workload {name}: {e}")))?;
-    let (counters, nodes) = (Counters::new(), watch.cluster.members());
+    let (counters, nodes) = (Counters::new(), monitor.cluster.members());
     runtime.block_on(async {
         let mut clients = driven.open(Setup {
             service,
@@ -154,10 +154,10 @@ fn try_out(
             settle: LONGEST,
             nodes: nodes.to_vec(),
             limits: context::limits(config, service),
-            clock: watch.clock,
-            dir: &watch.dir,
+            clock: monitor.clock,
+            dir: &monitor.dir,
             counters: &counters,
-            ui: &(watch.ui.clone() as Arc<dyn Listener>),
+            ui: &(monitor.ui.clone() as Arc<dyn Listener>),
             fail_fast: None,
             long_after: u64::MAX,
             sifted: Default::default(),

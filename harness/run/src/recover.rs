@@ -32,7 +32,7 @@ pub(super) struct WorkloadOutcome {
     pub(super) unhealed: bool,
     pub(super) failure: Option<Failure>,
     pub(super) sifted: WindowedResult,
-    pub(super) watch: NodeMonitor,
+    pub(super) monitor: NodeMonitor,
 }
 
 /// Takes all steps that the end of the workload allows, and closes the journal.
@@ -41,15 +41,15 @@ pub(super) async fn recover(
     played: WorkloadEnd,
     mut clients: Box<dyn ClientPool>,
 ) -> WorkloadOutcome {
-    let RunContext { watch, stop, .. } = context;
+    let RunContext { monitor, stop, .. } = context;
     let workload = played.worked.as_ref().ok().copied();
     let mut failure = played.worked.err();
-    watch.ui.phase("heal", Duration::ZERO);
-    let from = watch.clock.now();
+    monitor.ui.phase("heal", Duration::ZERO);
+    let from = monitor.clock.now();
     let mut still_active = heal(&context.injector).await;
     let unhealed = !still_active.is_empty();
     let mut recovering = Recovering {
-        watch: watch.clone(),
+        monitor: monitor.clone(),
         injector: Arc::clone(&context.injector),
         settle: context.settle,
         // Servers that other people run may be out of reach for reasons that schism cannot see.
@@ -59,13 +59,13 @@ pub(super) async fn recover(
     let mut recovered = recovering.serves().await;
     if failure.is_none() && !unhealed && !stop.is_stopped() {
         let lately = Nanos(from.0.saturating_sub(RECENT_WRITE.as_nanos() as u64));
-        let calm = watch.so_far(|excuses| excuses.calm()).flatten();
+        let calm = monitor.so_far(|excuses| excuses.calm()).flatten();
         let calm = calm.map_or(lately, |calm| calm.max(lately));
         let wrote = recovering.takes_writes(&mut *clients, calm, &mut recovered);
         failure = caught_async(wrote).await.and_then(|it| Ok(it?)).err();
     }
     // The author of an adapter may not know yet that the server waits for an operator.
-    let is_stuck = !recovered.is_down && watch.so_far(|it| it.is_stuck()) == Some(true);
+    let is_stuck = !recovered.is_down && monitor.so_far(|it| it.is_stuck()) == Some(true);
     if failure.is_none()
         && is_stuck
         && recovering.blame
@@ -80,7 +80,7 @@ pub(super) async fn recover(
     }
     // Only a cluster that has passed its health check and taken a write can still hide a node that refuses.
     let seems_well =
-        |it: &Recovered| it.is_whole() && watch.so_far(|it| it.is_stuck()) == Some(false);
+        |it: &Recovered| it.is_whole() && monitor.so_far(|it| it.is_stuck()) == Some(false);
     if context.config.run.audit {
         let hindrance = match () {
             () if unhealed => Some("a fault was in force"),
@@ -102,7 +102,7 @@ pub(super) async fn recover(
             recovering.blame &= still_active.is_empty();
         }
     }
-    let (until, unhealed) = (watch.clock.now(), !still_active.is_empty());
+    let (until, unhealed) = (monitor.clock.now(), !still_active.is_empty());
     let mut phases = Phases {
         workload,
         heal: Some(Window { from, until }),
@@ -113,7 +113,7 @@ pub(super) async fn recover(
     if !stop.is_stopped() && !played.is_silent && !recovered.lost && failure.is_none() {
         let injector = Arc::clone(&recovering.injector);
         let reading = read(context, recovering, seems_well, &mut *clients);
-        match watch.during(&injector, reading).await {
+        match monitor.during(&injector, reading).await {
             Ok(read) => phases.final_reads = Some(read),
             Err(e) => failure = Some(e),
         }
@@ -123,10 +123,10 @@ pub(super) async fn recover(
         failure = failure.filter(|_| e.exit != Exit::Bug).or(Some(e));
     }
     if config::data_directories::need_checking(&context.config) && !unhealed {
-        let (watch, nodes) = (watch.clone(), context.config.nodes);
-        blocking(move || changed_files::after_faults(&watch, nodes)).await;
+        let (monitor, nodes) = (monitor.clone(), context.config.nodes);
+        blocking(move || changed_files::after_faults(&monitor, nodes)).await;
     }
-    let last = watch.clone();
+    let last = monitor.clone();
     blocking(move || {
         last.count_all_dead();
         let has_failed = last.so_far(|it| it.has_crashed() || it.is_lost()) == Some(true);
@@ -135,7 +135,7 @@ pub(super) async fn recover(
         }
     })
     .await;
-    let failure = failure.or(watch.unrecorded.get().map(Failure::infrastructure));
+    let failure = failure.or(monitor.unrecorded.get().map(Failure::infrastructure));
     // After an error, the journal may lack calls that the windowed checker has seen.
     let sifted = failure.is_none().then(|| context.sifted.clone());
     let injection_error = context.injection_error.get().cloned();
@@ -146,7 +146,7 @@ pub(super) async fn recover(
         unhealed,
         sifted: sifted.unwrap_or_default(),
         failure,
-        watch: watch.clone(),
+        monitor: monitor.clone(),
     }
 }
 
@@ -157,12 +157,12 @@ async fn read(
     seems_well: bool,
     clients: &mut dyn ClientPool,
 ) -> Result<Window, Failure> {
-    context.watch.ui.phase("final reads", Duration::ZERO);
+    context.monitor.ui.phase("final reads", Duration::ZERO);
     let timeout = context.config.run.op_timeout.0 * 4 + SLACK;
     let read = caught_async(clients.look(&context.stop, timeout)).await;
     if let (Ok(Ok(read)), true) = (&read, seems_well && by.blame) {
         caught_async(refusal::await_reads(&by, clients, window(read).from)).await?;
     }
-    blocking(move || by.watch.compare(by.settle, by.blame, &by.stop)).await;
+    blocking(move || by.monitor.compare(by.settle, by.blame, &by.stop)).await;
     Ok(window(&read??))
 }

@@ -26,33 +26,33 @@ pub(super) async fn await_reads(by: &Recovering, clients: &mut dyn ClientPool, f
         let Some(refusal) = refusal else { return };
         tries += 1;
         if tries >= TRIES
-            && by.watch.clock.now().since(from) >= by.settle * by.watch.recovery_factor
+            && by.monitor.clock.now().since(from) >= by.settle * by.monitor.recovery_factor
         {
             break refusal;
         }
         if waits.is_none() {
-            let watch = by.watch.clone();
-            waits = Some(blocking(move || Waits::begin(&watch)).await);
+            let monitor = by.monitor.clone();
+            waits = Some(blocking(move || Waits::begin(&monitor)).await);
         }
         tokio::time::sleep(RETRY_PAUSE).await;
     };
     let Recovering {
-        watch, injector, ..
+        monitor, injector, ..
     } = by.clone();
     let record = move || {
         // The end of a process is judged as such.
-        let mut nodes = watch.cluster.nodes().iter();
+        let mut nodes = monitor.cluster.nodes().iter();
         if nodes.any(|it| injector.look_at(it) == nemesis::ProcessState::Gone) {
             return;
         }
         let unwell = Unwell {
-            overload: waits.and_then(|it| it.overload(&watch)),
-            ..seen(&watch, &node, &answer)
+            overload: waits.and_then(|it| it.overload(&monitor)),
+            ..seen(&monitor, &node, &answer)
         };
-        watch.record(&Entry::Refusing);
-        watch.record(&Entry::Recovery(Recovery {
+        monitor.record(&Entry::Refusing);
+        monitor.record(&Entry::Recovery(Recovery {
             from,
-            until: watch.clock.now(),
+            until: monitor.clock.now(),
             down: Vec::new(),
             unwell: Some(unwell),
         }));

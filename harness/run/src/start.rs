@@ -48,7 +48,7 @@ pub(super) fn with_system(
     }
     let data = system.data_files().filter(|_| ready.config.nodes.is_lab);
     let spec = ready.config.schedule.live().cloned().unwrap_or_default();
-    let watched = WatchedMoments::find(
+    let watched_moments = WatchedMoments::find(
         &spec,
         &ready.config.faults,
         ready.config.schedule.story(),
@@ -58,10 +58,10 @@ pub(super) fn with_system(
         &ourselves()?,
     )
     .map_err(Failure::usage)?;
-    if let Some(lacks) = watched.lacks() {
+    if let Some(lacks) = watched_moments.lacks() {
         ui.note(lacks);
     }
-    let (disks, environments) = lay(&ready, &watched)?;
+    let (disks, environments) = lay(&ready, &watched_moments)?;
     ready.mounts = disks.after_boot();
     // Dropping the last reference to `uploads` would remove the uploaded files from the nodes. Keep a reference, because the files
     // are needed until the last filesystem is unmounted.
@@ -87,7 +87,7 @@ pub(super) fn with_system(
         if ready.config.nodes.sets_up_servers && ready.config.nodes.hosts > 0 {
             deployed = Some(Deployed::note(&cluster, &*system, &dir)?);
         }
-        start(ready, watched, &disks, &environments, ui, test)
+        start(ready, watched_moments, &disks, &environments, ui, test)
     });
     control::interrupt::forbid();
     let concluded = concluded.and_then(|concluded| concluded);
@@ -152,7 +152,10 @@ fn heal_after_a_bug(undo_log: &Path, cluster: &Cluster, ui: &Ui) {
 
 /// Prepares the nodes for faults before the system starts. Mounts fault-injecting filesystems over the data directories, and sets
 /// up environment variables for the system's processes.
-fn lay(ready: &PreparedRun, watched: &WatchedMoments) -> Result<(Disks, Environments), Failure> {
+fn lay(
+    ready: &PreparedRun,
+    watched_moments: &WatchedMoments,
+) -> Result<(Disks, Environments), Failure> {
     let broken =
         |e: String| Failure::infrastructure(format!("cannot prepare the run for faults: {e}"));
     let undo_log =
@@ -183,7 +186,7 @@ fn lay(ready: &PreparedRun, watched: &WatchedMoments) -> Result<(Disks, Environm
     };
     let disks = Disks::mount_on(
         &medium,
-        watched,
+        watched_moments,
         &ready.config.faults,
         &ready.cluster,
         &**ready.service.system(),
@@ -202,7 +205,7 @@ fn lay(ready: &PreparedRun, watched: &WatchedMoments) -> Result<(Disks, Environm
 
 fn start(
     mut ready: PreparedRun,
-    watched: WatchedMoments,
+    watched_moments: WatchedMoments,
     disks: &Disks,
     environments: &Environments,
     ui: &Arc<Ui>,
@@ -248,7 +251,7 @@ fn start(
         Err(failure) if IdleMonitor::new(&ready.config, &ready.service, cluster, ui)?.look()? => {
             return test(Started {
                 ready,
-                sight: watched,
+                watched_moments,
                 unprepared: Some(failure),
             });
         }
@@ -279,7 +282,7 @@ fn start(
     ready.dir.write_json(META, &ready.meta)?;
     test(Started {
         ready,
-        sight: watched,
+        watched_moments,
         unprepared: None,
     })
 }

@@ -42,9 +42,9 @@ pub(super) async fn play(
     let (own, story, from) = (
         Arc::clone(context),
         story.clone(),
-        context.watch.clock.now(),
+        context.monitor.clock.now(),
     );
-    context.watch.ui.note(&story.manner());
+    context.monitor.ui.note(&story.manner());
     clients.expect_writes();
     let (clients, calling) = clients::lend(context, clients);
     let telling = blocking(move || {
@@ -59,7 +59,7 @@ pub(super) async fn play(
     called?;
     step_record.map(|()| Window {
         from,
-        until: context.watch.clock.now(),
+        until: context.monitor.clock.now(),
     })
 }
 
@@ -69,7 +69,7 @@ fn tell(
     switch: Option<Switch>,
     clients: &Clients,
 ) -> Result<(), Failure> {
-    let (watch, is_over) = (&context.watch, || context.enough.is_stopped());
+    let (monitor, is_over) = (&context.monitor, || context.enough.is_stopped());
     let (began, is_quiet) = (Instant::now(), !story.has_episodes());
     let setup = StorySetup {
         story,
@@ -86,7 +86,7 @@ fn tell(
     let mut record = |step_record: &StepRecord| {
         tally.add(step_record);
         steps += 1;
-        Ok(watch.dir.append_json(StepRecord::FILE, step_record)?)
+        Ok(monitor.dir.append_json(StepRecord::FILE, step_record)?)
     };
     let progress = context
         .progress
@@ -101,7 +101,7 @@ fn tell(
         if !is_quiet {
             progress.miss("the cluster was not well");
         }
-        watch
+        monitor
             .ui
             .note("the story ends here, because the cluster is not well");
     }
@@ -124,13 +124,13 @@ fn tell(
     story_run.interpreter.review(!context.stop.is_stopped());
     context.further_rest.store(false, Ordering::Relaxed);
     if let Some(coverage) = story_run.interpreter.coverage() {
-        watch.dir.write_json(Coverage::FILE, &coverage)?;
+        monitor.dir.write_json(Coverage::FILE, &coverage)?;
     }
     let (time, failover) = (
         began.elapsed().as_secs_f64(),
         story_run.interpreter.failover().as_millis(),
     );
-    watch.ui.note(&match is_quiet {
+    monitor.ui.note(&match is_quiet {
         true => format!("story: {steps} steps; {} lists them", StepRecord::FILE),
         false => format!(
             "story: {tally} in {time:.0} s; T was {failover} ms; {} lists the steps",
@@ -147,7 +147,7 @@ fn take_steps(
     calls: &mut dyn StepCalls<'_>,
     record: &mut dyn FnMut(&StepRecord) -> Result<(), Failure>,
 ) -> Result<bool, Failure> {
-    let (ui, progress) = (&context.watch.ui, calls.interpreter().progress().clone());
+    let (ui, progress) = (&context.monitor.ui, calls.interpreter().progress().clone());
     let skipped = |step: &Step| {
         ui.note(&format!(
             "the step `{step}` makes no sense here, and is left out"

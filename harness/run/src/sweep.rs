@@ -108,7 +108,7 @@ pub(super) fn run(
             drive::workload(
                 Started {
                     ready,
-                    sight: WatchedMoments::default(),
+                    watched_moments: WatchedMoments::default(),
                     unprepared: None,
                 },
                 ui,

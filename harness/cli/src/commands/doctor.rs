@@ -63,7 +63,7 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
                     }
                 }
             }
-            true if config.is_attached() => page.good(
+            true if config.nodes.takes_only_calls => page.good(
                 &registry::name_of(&config.target.adapter),
                 "already running; to check its adapter: schism adapter test",
             ),

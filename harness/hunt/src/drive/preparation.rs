@@ -16,7 +16,7 @@ use run::{random, seed_text};
 use runner::store::{Store, run_suffix, suite_id};
 use store::publish::baseline;
 
-use super::{FOLDER, HuntRequest, Hunter, State};
+use super::{FOLDER, HuntRequest, HuntState, Hunter};
 use crate::{
     account,
     earlier::{self, Earlier},
@@ -170,7 +170,7 @@ impl<'a> Preparation<'a> {
         swarm.limits().iter().for_each(|it| screen.note(it));
         let mut tally = Tally::new(record, seed, &earlier, known, baseline::today());
         tally.earlier = bugs;
-        let state = State {
+        let state = HuntState {
             tally,
             doing: vec![String::new(); jobs as usize],
             room: MachineLoad {

@@ -6,7 +6,7 @@ use config::DEFAULT_FILE;
 use exit::Failure;
 use reports::{escape::inert, hunt::Standing};
 
-use super::{Hunter, State};
+use super::{HuntState, Hunter};
 use crate::{
     earlier::Earlier,
     examine,
@@ -29,7 +29,7 @@ const RETRYING: u32 = 3;
 
 impl Hunter<'_> {
     /// Returns the end of the budget that the search leaves to the bugs which wait for experiments.
-    pub(super) fn reserved(&self, state: &State) -> Duration {
+    pub(super) fn reserved(&self, state: &HuntState) -> Duration {
         self.terms.budget / EXAMINING * u32::from(!state.waiting.is_empty())
     }
 

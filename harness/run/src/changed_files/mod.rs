@@ -34,13 +34,13 @@ pub(super) fn begin(cluster: &Cluster, system: &dyn System) -> Result<(), Error>
 }
 
 /// Records where the data is, if a disk was struck.
-pub(super) fn after_faults(watch: &NodeMonitor, nodes: config::NodeCapabilities) {
-    let is_spared = Record::read(watch.dir.path()).is_ok_and(|record| {
+pub(super) fn after_faults(monitor: &NodeMonitor, nodes: config::NodeCapabilities) {
+    let is_spared = Record::read(monitor.dir.path()).is_ok_and(|record| {
         let mut verified = record.faults.iter().filter(|it| it.took_effect());
         verified.all(|fault| OF_DISKS.iter().all(|kind| kind.word() != fault.kind))
     });
     if !is_spared {
-        record(watch, data_nodes(&watch.cluster, nodes));
+        record(monitor, data_nodes(&monitor.cluster, nodes));
     }
 }
 
@@ -53,15 +53,15 @@ fn data_nodes(cluster: &Cluster, nodes: config::NodeCapabilities) -> &[Node] {
 }
 
 /// Records and returns where the data of these nodes is. The servers should still run.
-pub(super) fn record(watch: &NodeMonitor, nodes: &[Node]) -> Data {
-    let each = watch.cluster.on_each(nodes, |node, remote| {
-        Ok((node.name.clone(), changed(&*watch.system, remote)?))
+pub(super) fn record(monitor: &NodeMonitor, nodes: &[Node]) -> Data {
+    let each = monitor.cluster.on_each(nodes, |node, remote| {
+        Ok((node.name.clone(), changed(&*monitor.system, remote)?))
     });
     let data = match Result::<Vec<_>, _>::from_iter(each) {
         Ok(nodes) => Data::among(&nodes),
         Err(e) => Data::Unseen { why: e.to_string() },
     };
-    watch.record(&Entry::Data(data.clone()));
+    monitor.record(&Entry::Data(data.clone()));
     data
 }
 

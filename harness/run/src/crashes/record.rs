@@ -55,7 +55,7 @@ pub(super) fn record(
     }
     plan.ui.phase("recording", Duration::ZERO);
     let mut log = Log::new(plan, runner, &runner.service, zero)?;
-    let (ready, enough) = (log.watch.clock.now(), StopToken::new());
+    let (ready, enough) = (log.monitor.clock.now(), StopToken::new());
     let mut clients = log.clients(plan, &runner.service, runner.lacks.clone(), None, LONGEST)?;
     let (worked, disturbed) = std::thread::scope(|scope| {
         let working = scope.spawn(|| log.runtime.block_on(clients.work(&enough, LONGEST)));
@@ -68,14 +68,14 @@ pub(super) fn record(
     let (faults, has_ended) = disturbed?;
     log.faults = faults;
     let data = match config::data_directories::need_checking(plan.config) {
-        true => changed_files::record(&log.watch, runner.cluster.nodes()),
+        true => changed_files::record(&log.monitor, runner.cluster.nodes()),
         false => Data::OnDisk,
     };
     log.look(runner);
     runner.trial_nodes.kill()?;
     log.meta.phases.workload = Some(Window {
         from: ready,
-        until: log.watch.clock.now(),
+        until: log.monitor.clock.now(),
     });
     let origin = Origin {
         recording: Recording::first(runner.trial_nodes.traces()?, began, Instant::now()),
@@ -122,7 +122,7 @@ fn disturb(
     runner: &mut TrialRunner,
     log: &Log,
 ) -> Result<(Vec<FaultEvent>, bool), Failure> {
-    let (system, nodes) = (log.watch.system.clone(), runner.cluster.nodes().to_vec());
+    let (system, nodes) = (log.monitor.system.clone(), runner.cluster.nodes().to_vec());
     // Each chore is done once, and the nodes take turns.
     let mut chores: Vec<(&Node, Chore)> = Vec::new();
     for node in nodes.iter().cycle().take(nodes.len() * 100) {
@@ -155,13 +155,13 @@ fn disturb(
     }
     rest()?;
     log.look(runner);
-    let (began, clock) = (log.watch.clock.now(), log.watch.clock);
+    let (began, clock) = (log.monitor.clock.now(), log.monitor.clock);
     runner.trial_nodes.kill()?;
     let (killed, since) = (clock.now(), Instant::now());
     runner.trial_nodes.start()?;
     log.kill("", [began, killed, clock.now()])
         .add_to(&mut faults);
-    let check = || system.check_health(&log.watch.cluster, Duration::ZERO);
+    let check = || system.check_health(&log.monitor.cluster, Duration::ZERO);
     // If the servers are late, the states of this kill show it.
     let start = runner
         .trial_nodes
@@ -175,7 +175,7 @@ fn disturb(
 }
 
 fn do_chore(log: &Log, node: &Node, chore: &Chore) -> Fault {
-    let (remote, clock) = (log.watch.cluster.remote(&node.name), log.watch.clock);
+    let (remote, clock) = (log.monitor.cluster.remote(&node.name), log.monitor.clock);
     let telling = ["env".to_owned(), format!("schism_tells={TELLS}")];
     let run = Command {
         argv: [&telling[..], &chore.run.argv].concat(),

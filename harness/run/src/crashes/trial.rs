@@ -120,7 +120,7 @@ impl Drop for Tried {
 
 /// The record of a trial, or of the first recording, while it is written. It has the files of an ordinary run.
 pub(super) struct Log {
-    pub(super) watch: NodeMonitor,
+    pub(super) monitor: NodeMonitor,
     pub(super) meta: RunMeta,
     pub(super) faults: Vec<FaultEvent>,
     pub(super) runtime: Runtime,
@@ -164,7 +164,7 @@ impl Log {
         let dir = runner
             .store
             .create("crash", "state", now, &run_suffix(now, random()?))?;
-        let watch = context::watch(
+        let monitor = context::monitor(
             plan.config,
             service,
             &dir,
@@ -184,9 +184,9 @@ impl Log {
             runtime: runtime
                 .map_err(|e| Failure::infrastructure(format!("cannot start threads: {e}")))?,
             settle: context::settle(plan.config, service),
-            injector: Arc::new(watch.without_faults(runner.store.root())?),
+            injector: Arc::new(monitor.without_faults(runner.store.root())?),
             written: 0,
-            watch,
+            monitor,
         })
     }
 
@@ -208,7 +208,7 @@ impl Log {
                 ..
             },
             run,
-        ) = (&self.watch, &plan.config.run);
+        ) = (&self.monitor, &plan.config.run);
         let _within = self.runtime.enter();
         // If it cannot be removed, it cannot be created either.
         let _ = std::fs::remove_file(dir.path().join(HISTORY));
@@ -238,7 +238,7 @@ impl Log {
     }
 
     pub(super) fn journal(&self) -> Result<Vec<u8>, Failure> {
-        let path = self.watch.dir.path().join(HISTORY);
+        let path = self.monitor.dir.path().join(HISTORY);
         std::fs::read(&path)
             .map_err(|e| Failure::infrastructure(format!("cannot read {}: {e}", path.display())))
     }
@@ -263,13 +263,16 @@ impl Log {
             .nodes()
             .iter()
             .for_each(|node| _ = self.injector.look_at(node));
-        self.watch.count_all_dead();
+        self.monitor.count_all_dead();
     }
 
     /// Notes that processes have ended after the time `alive`. Returns the shape of their last words.
     pub(super) fn ended(&self, all: &[(Node, String)], alive: Nanos, when: ExitPhase) -> String {
         let note = |(node, ending): &(Node, String)| {
-            let (seen, said) = (self.watch.clock.now(), self.watch.last_words(&node.name));
+            let (seen, said) = (
+                self.monitor.clock.now(),
+                self.monitor.last_words(&node.name),
+            );
             let shape = signature::shape(said.reason().unwrap_or_default()) + ending;
             let exit = ProcessExit {
                 node: node.name.clone(),
@@ -283,9 +286,9 @@ impl Log {
                 restarted_by: self.faults.last().map(|it| it.fault),
             };
             if when == ExitPhase::Retried {
-                self.watch.record(&Entry::Retried(exit.clone()));
+                self.monitor.record(&Entry::Retried(exit.clone()));
             }
-            self.watch.record(&Entry::Exit(Ended {
+            self.monitor.record(&Entry::Exit(Ended {
                 exit,
                 said,
                 hidden: None,
@@ -299,23 +302,27 @@ impl Log {
         let new = &self.faults[std::mem::replace(&mut self.written, self.faults.len())..];
         Ok(new
             .iter()
-            .try_for_each(|event| self.watch.dir.append_json(FAULTS, event))?)
+            .try_for_each(|event| self.monitor.dir.append_json(FAULTS, event))?)
     }
 
     pub(super) fn collect_logs(&self) {
         // A report can do without them.
-        logs::collect(&self.watch.cluster, &*self.watch.system, &self.watch.dir);
+        logs::collect(
+            &self.monitor.cluster,
+            &*self.monitor.system,
+            &self.monitor.dir,
+        );
     }
 
     fn into_tried(self, end: End) -> Tried {
-        let health = Health::read(self.watch.dir.path()).unwrap_or_default();
+        let health = Health::read(self.monitor.dir.path()).unwrap_or_default();
         let faults = FaultSpan::collect(&self.faults);
         self.runtime.shutdown_background();
         Tried {
             end,
             violent_end: Excuses::of(&health, &faults).and_then(|it| it.violent_end()),
             started_again: None,
-            dir: self.watch.dir,
+            dir: self.monitor.dir,
             title: String::new(),
             harm: Harm::default(),
             crash: None,
@@ -329,12 +336,12 @@ impl Log {
     /// Lets the ordinary checkers judge the record.
     pub(super) fn judge(mut self) -> Result<Tried, Failure> {
         self.write_faults()?;
-        let dir = self.watch.dir.clone();
-        if let Some(lost) = self.watch.unrecorded.get() {
+        let dir = self.monitor.dir.clone();
+        if let Some(lost) = self.monitor.unrecorded.get() {
             return Err(Failure::infrastructure(lost));
         }
         self.collect_logs();
-        self.meta.duration = self.watch.clock.now();
+        self.meta.duration = self.monitor.clock.now();
         dir.write_json(META, &self.meta)?;
         let report = analysis::run(
             dir.path(),
@@ -463,7 +470,7 @@ impl TrialRunner {
         let mut lived = trial.live(self, fresh.as_ref(), start, attempt.journal)?;
         let mut recovery = None;
         if let ServerRun::Served = lived {
-            let (clock, journal) = (trial.log.watch.clock, trial.log.journal()?);
+            let (clock, journal) = (trial.log.monitor.clock, trial.log.journal()?);
             let killing = clock.now();
             self.trial_nodes.kill()?;
             if let Some(ready) = trial.ready.filter(|_| records) {
@@ -566,7 +573,7 @@ impl Trial<'_> {
             Start::Late(_) if self.crash.stage == Stage::Unformed => None,
             Start::Late(answer) => {
                 if let [node] = runner.cluster.members() {
-                    let said = self.log.watch.last_words(&node.name);
+                    let said = self.log.monitor.last_words(&node.name);
                     self.warning = signature::shape(said.warning().unwrap_or_default());
                 }
                 Some((signature::shape(&answer) + &self.warning, None))
@@ -574,7 +581,7 @@ impl Trial<'_> {
             Start::Ended(all, when) => Some((self.log.ended(&all, self.started, when), Some(all))),
         };
         let recovering = Recovering {
-            watch: self.log.watch.clone(),
+            monitor: self.log.monitor.clone(),
             injector: Arc::clone(&self.log.injector),
             settle: self.log.settle,
             blame: true,
@@ -612,10 +619,10 @@ impl Trial<'_> {
             Some(past),
             Duration::ZERO,
         )?;
-        let (clock, settle, watch) = (
-            self.log.watch.clock,
+        let (clock, settle, monitor) = (
+            self.log.monitor.clock,
             self.log.settle,
-            self.log.watch.clone(),
+            self.log.monitor.clone(),
         );
         let ready = clock.now();
         self.ready.get_or_insert(ready);
@@ -639,7 +646,7 @@ impl Trial<'_> {
                     .await?;
             } else if !is_lost && !is_alone {
                 let stop = plan.stop.clone();
-                blocking(move || watch.compare(settle, true, &stop)).await;
+                blocking(move || monitor.compare(settle, true, &stop)).await;
             }
             clients.close().await.map(|()| read)
         })?;
@@ -653,14 +660,14 @@ impl Trial<'_> {
                     .log
                     .ended(&runner.trial_nodes.ended()?, ready, ExitPhase::Running);
                 if runner.trial_nodes.have_deaths()? {
-                    self.log.watch.count_all_dead();
+                    self.log.monitor.count_all_dead();
                 }
             }
             false => self.log.look(runner),
         }
         let is_over = is_lost
             || recovered.lost
-            || is_first && self.log.watch.so_far(|it| it.is_lost()) == Some(true);
+            || is_first && self.log.monitor.so_far(|it| it.is_lost()) == Some(true);
         Ok(if is_over {
             ServerRun::Lost
         } else {
@@ -674,16 +681,16 @@ impl Trial<'_> {
         runner: &mut TrialRunner,
         ended: &[(Node, String)],
     ) -> Result<Recovered, Failure> {
-        let from = self.log.watch.clock.now();
+        let from = self.log.monitor.clock.now();
         runner.trial_nodes.kill()?;
         if let Start::Ended(again, _) = runner.start(self.plan, None, Stage::Unformed)? {
             self.log.ended(&again, from, ExitPhase::Starting);
             let twice = again
                 .into_iter()
                 .filter(|(node, _)| ended.iter().any(|it| it.0 == *node));
-            self.log.watch.record(&Entry::Recovery(Recovery {
+            self.log.monitor.record(&Entry::Recovery(Recovery {
                 from,
-                until: self.log.watch.clock.now(),
+                until: self.log.monitor.clock.now(),
                 down: twice.map(|(node, _)| node.name).collect(),
                 unwell: None,
             }));

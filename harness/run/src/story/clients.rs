@@ -39,7 +39,7 @@ pub(super) fn lend<'a>(
     let handle = Clients {
         jobs,
         client_control: RefCell::default(),
-        nodes: context.watch.cluster.members().len(),
+        nodes: context.monitor.cluster.members().len(),
         enough: context.enough.clone(),
         halt: StopToken::new(),
     };

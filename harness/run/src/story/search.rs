@@ -72,7 +72,7 @@ fn search(context: &RunContext, options: &Search) -> Result<(), Failure> {
     let coverage = run.save()?;
     let seen = coverage.moments.iter().filter(|it| it.1.seen > 0);
     let struck = seen.map(|(name, moment)| (name.as_str(), moment.tries().struck > 0));
-    context.watch.ui.note(&format!(
+    context.monitor.ui.note(&format!(
         "search: {} episodes; {}; {} lists them",
         coverage.episodes.len(),
         reports::hunt::Moments::of(struck).words(),
@@ -100,7 +100,7 @@ impl SearchRun<'_> {
     /// Writes the table of moments, and returns it.
     fn save(&self) -> Result<Coverage, Failure> {
         let coverage = self.interpreter.coverage().unwrap_or_default();
-        (self.context.watch.dir).write_json(Coverage::FILE, &coverage)?;
+        (self.context.monitor.dir).write_json(Coverage::FILE, &coverage)?;
         Ok(coverage)
     }
 
@@ -126,7 +126,7 @@ impl SearchRun<'_> {
         let why = match episodes % COMPARE_EVERY == COMPARE_EVERY - 1 {
             _ if self.interpreter.is_over() => return false,
             _ if !is_well => "the system has not recovered from the last faults",
-            true if context.at_rest(|| context.watch.differs(&context.enough)) => {
+            true if context.at_rest(|| context.monitor.differs(&context.enough)) => {
                 "the nodes hold different data"
             }
             _ => {
@@ -134,7 +134,7 @@ impl SearchRun<'_> {
                 return true;
             }
         };
-        (context.watch.ui).note(&format!("{why}, so the search ends here"));
+        (context.monitor.ui).note(&format!("{why}, so the search ends here"));
         false
     }
 

@@ -268,7 +268,18 @@ fn describe(config: &Config, facts: &mut Facts) {
         registry::find(&config.target.adapter),
         &config.target.options,
     );
-    facts.cluster = config.nodes.description.to_owned();
+    facts.cluster = match config.nodes {
+        it if it.is_local => "processes on one machine",
+        it if it.runs_images => "the images of a Compose file, in Linux namespaces on one machine",
+        it if it.sets_up_servers && it.is_lab => {
+            "Linux namespaces on one machine, each with its own network and files"
+        }
+        it if it.sets_up_servers => "separate hosts",
+        it if it.has_few_faults => "containers, which keep their volumes from one run to the next",
+        it if it.takes_only_calls => "servers that were already running",
+        _ => "hosts on which the servers were already running",
+    }
+    .to_owned();
     let each = config
         .all_workloads()
         .into_iter()
