@@ -17,6 +17,7 @@ struct Call {
     argument: Value,
     result: Value,
     outcome: String,
+    error: String,
     start: u64,
     end: Option<u64>,
 }
@@ -26,6 +27,7 @@ struct Fault {
     number: usize,
     began: u64,
     injected: u64,
+    healing: Option<u64>,
     healed: Option<u64>,
 }
 
@@ -65,11 +67,13 @@ fn calls(events: &[Value]) -> Vec<Call> {
                 argument: event["value"].clone(),
                 result: Value::Null,
                 outcome: "info".to_owned(),
+                error: String::new(),
                 start: time,
                 end: None,
             });
         } else {
             let call = &mut all[open[&process]];
+            call.error = text(event["error"].get(0).unwrap_or(&event["error"]));
             (call.outcome, call.result, call.end) =
                 (text(&event["type"]), event["value"].clone(), Some(time));
         }
@@ -90,6 +94,7 @@ fn faults(steps: &[Value]) -> Vec<Fault> {
             number: place,
             began: number(&injection["time"]),
             injected: number(&injection["until"]),
+            healing: step("heal").map(|it| number(&it["time"])),
             healed: step("heal").map(|it| number(&it["until"])),
         })
     });
@@ -238,6 +243,40 @@ impl Run {
                     rows[fault.number - 1]
                 );
             }
+        }
+    }
+
+    /// Checks the calls of each side in the table of faults, the chart, the card and `verdict.json`.
+    fn service_agrees(&mut self, calls: &str) {
+        let count = |fault: &Fault, nodes: &Value, is_read: bool| {
+            let (from, until) = (fault.injected, fault.healing.expect("a healed fault"));
+            let open = self.calls[calls].iter().filter(|it| {
+                let is_own = nodes.as_array().is_some_and(|nodes| nodes.contains(&json!(it.node)));
+                is_own && (it.f == "read") == is_read && it.start <= until && it.end >= Some(from)
+            });
+            let is_answered = |it: &&Call| it.end <= Some(until) && (it.outcome == "ok" || it.error.starts_with("cas-"));
+            (open.clone().filter(is_answered).count(), open.count())
+        };
+        let mut wanted = Vec::new();
+        for impact in self.verdict["availability"].as_array().expect("a list") {
+            let fault = self.faults.iter().find(|it| impact["from"] == it.injected).expect("a fault");
+            for side in impact["sides"].as_array().expect("a list") {
+                for (of, is_read) in [("reads", true), ("writes", false)] {
+                    let (answered, asked) = count(fault, &side["nodes"], is_read);
+                    assert_eq!(json!([side[of]["answered"], side[of]["asked"]]), json!([answered, asked]), "{side}");
+                    wanted.push((format!("{}: {of}", text(&side["role"])), answered, asked));
+                }
+            }
+        }
+        let (table, chart) = (self.texts("#faults .served b"), self.text("#service rect title"));
+        let card = BTreeMap::from_iter(self.texts(".cap tbody th").into_iter().zip(self.texts(".cap [data-label=Answered]")));
+        assert_eq!((table.len(), card.len(), wanted.len()), (4, 4, 4));
+        for (shown, (side, answered, asked)) in table.iter().zip(wanted) {
+            let (share, all) = shown.split_once("% of ").expect("a share");
+            let share: f64 = share.trim_start_matches(['<', '>']).parse().expect("a number");
+            assert_eq!(all.replace(',', ""), asked.to_string(), "{side}");
+            assert!((share - 100.0 * answered as f64 / asked as f64).abs() <= 0.1, "{side}: {shown}, {answered}");
+            assert!(card[&side] == *shown && chart.contains(shown), "{side}: {shown}, {card:?}, {chart}");
         }
     }
 
@@ -396,8 +435,9 @@ fn the_earliest_stale_read_is_proved_and_no_later_fault_is_named() {
 #[ignore = "needs Chromium"]
 fn each_failing_workload_has_its_proof_its_calls_and_its_charts() {
     let flags = "--mode quorum --read-quorum 1 --write-quorum 1 --workload register+set-full --faults partition";
-    let mut run = Run::open(&failing(flags, "{ at: 1s, inject: partition, for: 3s }"));
+    let mut run = Run::open(&failing(flags, "{ at: 1s, inject: partition@n1, for: 3s }"));
     run.agrees();
+    run.service_agrees("register");
     for workload in ["register", "set-full"] {
         let findings = run.findings();
         let finding = findings

@@ -159,7 +159,7 @@ pub(crate) fn judge(case: &Case<'_>, of_runs: OfRuns<'_>, ask: &Ask) -> Report {
             Some(long) => long.service.clone(),
             None => Meter::measure(
                 case.calls,
-                &circumstances.faults,
+                &[&circumstances.faults, case.nemesis].concat(),
                 &circumstances.health.quorums(),
             ),
         },
@@ -416,7 +416,7 @@ impl Judge<'_> {
             messages,
             ..
         } = self.circumstances;
-        let Case { calls, sets, .. } = *self.case;
+        let Case { calls, sets, long, .. } = *self.case;
         for check in &mut results.checks {
             if let Verdict::Fail(findings) = &mut check.verdict {
                 findings
