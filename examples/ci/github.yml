@@ -70,7 +70,8 @@ jobs:
       # GitHub shows summaries in the order of their steps, so those of the run and the hunt are left to a later step.
       - name: test the adapter
         working-directory: ${{ env.FOLDER }}
-        run: exec bash as-root.bash schism adapter test mydb.yaml
+        run: |
+          exec bash as-root.bash schism adapter test mydb.yaml
       - name: run
         if: ${{ !cancelled() && steps.database.outcome == 'success' }}
         working-directory: ${{ env.FOLDER }}

@@ -23,10 +23,11 @@ const ALLOWING: &str = "
   SCHISM_CLUSTER__ALLOW_FAULTS: \"true\"
 jobs:
 ";
-const ADAPTER_TEST: &str = "      - name: test the adapter
+const ADAPTER_STEP: &str = "      - name: test the adapter
         working-directory: ${{ env.FOLDER }}
-        run: exec bash as-root.bash schism adapter test mydb.yaml
+        run: |
 ";
+const ADAPTER_TEST: &str = "          exec bash as-root.bash schism adapter test mydb.yaml";
 const NO_DATABASE: &str = "          \
     echo \"::error::this step of the workflow does not build or start the database yet\"\n          exit 1\n";
 
@@ -56,7 +57,7 @@ pub(super) struct Workflow {
     source: Option<String>,
     /// The commands that build or start the database. `None` if it needs some, but they are not known.
     database: Option<String>,
-    /// The flags with which it tests the adapter. `None` for a built-in client, and for containers, whose addresses only a run finds.
+    /// The lines with which it tests the adapter. `None` for a built-in client, and for containers, whose addresses only a run finds.
     adapter_test: Option<String>,
 }
 
@@ -102,11 +103,11 @@ impl Workflow {
         let folder = parent.strip_prefix(&root).unwrap_or(&parent).join(name);
         let adapter_test = match (&args.launch, at) {
             _ if args.client.is_some() || !compose.is_empty() => None,
-            (Some(_), _) => Some(format!(" --lab {}", args.lab.unwrap_or(3))),
+            (Some(_), _) => Some(format!("{ADAPTER_TEST} --lab {}", args.lab.unwrap_or(3))),
             (None, Some(at)) => shlex::try_quote(&at.to_string())
                 .ok()
-                .map(|it| format!(" --at {it}")),
-            (None, None) => Some(String::new()),
+                .map(|it| format!("{}{ADAPTER_TEST} --at {it}", awaiting(at))),
+            (None, None) => Some(ADAPTER_TEST.to_owned()),
         };
         Ok(Self {
             adapter_test,
@@ -158,8 +159,8 @@ impl Workflow {
     fn text(&self) -> String {
         let folder = format!("FOLDER: {}", quoted(&self.folder.to_string_lossy()));
         let test = self.adapter_test.iter();
-        let test = test.map(|flags| format!("{}{flags}\n", ADAPTER_TEST.trim_end()));
-        let template = TEMPLATE.replace(ADAPTER_TEST, &String::from_iter(test));
+        let test = String::from_iter(test.map(|lines| format!("{ADAPTER_STEP}{lines}\n")));
+        let template = TEMPLATE.replace(&format!("{ADAPTER_STEP}{ADAPTER_TEST}\n"), &test);
         let lines = template.lines().filter(|it| !it.contains("`schism new`"));
         let named = |line: &str| match line.contains(FOLDER) {
             true => line.replace(FOLDER, &folder) + "\n",
@@ -200,6 +201,14 @@ impl Workflow {
         }
         text
     }
+}
+
+/// Returns a line that waits up to a minute for a server which the job has started in the background.
+fn awaiting(at: &Address) -> String {
+    let (host, port) = (at.host.trim_matches(['[', ']']), at.port);
+    String::from_iter(is_here(at).then(|| {
+        format!("          for _ in $(seq 60); do (: </dev/tcp/{host}/{port}) 2>/dev/null && break; sleep 1; done\n")
+    }))
 }
 
 /// Returns whether an address is on the machine that uses it.
