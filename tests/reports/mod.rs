@@ -6,6 +6,7 @@
 #[allow(clippy::duplicate_mod, reason = "the tests of `serve` have their own")]
 mod chromium;
 mod earliest;
+mod of_files;
 mod read_back;
 
 use std::{net::TcpListener, time::Duration};

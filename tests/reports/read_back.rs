@@ -251,32 +251,60 @@ impl Run {
         let count = |fault: &Fault, nodes: &Value, is_read: bool| {
             let (from, until) = (fault.injected, fault.healing.expect("a healed fault"));
             let open = self.calls[calls].iter().filter(|it| {
-                let is_own = nodes.as_array().is_some_and(|nodes| nodes.contains(&json!(it.node)));
+                let is_own = nodes
+                    .as_array()
+                    .is_some_and(|nodes| nodes.contains(&json!(it.node)));
                 is_own && (it.f == "read") == is_read && it.start <= until && it.end >= Some(from)
             });
-            let is_answered = |it: &&Call| it.end <= Some(until) && (it.outcome == "ok" || it.error.starts_with("cas-"));
+            let is_answered = |it: &&Call| {
+                it.end <= Some(until) && (it.outcome == "ok" || it.error.starts_with("cas-"))
+            };
             (open.clone().filter(is_answered).count(), open.count())
         };
         let mut wanted = Vec::new();
         for impact in self.verdict["availability"].as_array().expect("a list") {
-            let fault = self.faults.iter().find(|it| impact["from"] == it.injected).expect("a fault");
+            let fault = self
+                .faults
+                .iter()
+                .find(|it| impact["from"] == it.injected)
+                .expect("a fault");
             for side in impact["sides"].as_array().expect("a list") {
                 for (of, is_read) in [("reads", true), ("writes", false)] {
                     let (answered, asked) = count(fault, &side["nodes"], is_read);
-                    assert_eq!(json!([side[of]["answered"], side[of]["asked"]]), json!([answered, asked]), "{side}");
+                    assert_eq!(
+                        json!([side[of]["answered"], side[of]["asked"]]),
+                        json!([answered, asked]),
+                        "{side}"
+                    );
                     wanted.push((format!("{}: {of}", text(&side["role"])), answered, asked));
                 }
             }
         }
-        let (table, chart) = (self.texts("#faults .served b"), self.text("#service rect title"));
-        let card = BTreeMap::from_iter(self.texts(".cap tbody th").into_iter().zip(self.texts(".cap [data-label=Answered]")));
+        let (table, chart) = (
+            self.texts("#faults .served b"),
+            self.text("#service rect title"),
+        );
+        let card = BTreeMap::from_iter(
+            self.texts(".cap tbody th")
+                .into_iter()
+                .zip(self.texts(".cap [data-label=Answered]")),
+        );
         assert_eq!((table.len(), card.len(), wanted.len()), (4, 4, 4));
         for (shown, (side, answered, asked)) in table.iter().zip(wanted) {
             let (share, all) = shown.split_once("% of ").expect("a share");
-            let share: f64 = share.trim_start_matches(['<', '>']).parse().expect("a number");
+            let share: f64 = share
+                .trim_start_matches(['<', '>'])
+                .parse()
+                .expect("a number");
             assert_eq!(all.replace(',', ""), asked.to_string(), "{side}");
-            assert!((share - 100.0 * answered as f64 / asked as f64).abs() <= 0.1, "{side}: {shown}, {answered}");
-            assert!(card[&side] == *shown && chart.contains(shown), "{side}: {shown}, {card:?}, {chart}");
+            assert!(
+                (share - 100.0 * answered as f64 / asked as f64).abs() <= 0.1,
+                "{side}: {shown}, {answered}"
+            );
+            assert!(
+                card[&side] == *shown && chart.contains(shown),
+                "{side}: {shown}, {card:?}, {chart}"
+            );
         }
     }
 
@@ -429,6 +457,10 @@ fn the_earliest_stale_read_is_proved_and_no_later_fault_is_named() {
     {
         assert_eq!(run.marked(finding).f, "read");
     }
+    let lead = run.text("article.card:first-of-type tr.wrong td:first-child");
+    let harm = run.call(&json!({ "workload": "set-full" }), &lead).end;
+    let is_later = run.faults.first().is_some_and(|it| harm >= Some(it.began));
+    assert_eq!(run.text("h1").contains("partition"), is_later);
 }
 
 #[test]

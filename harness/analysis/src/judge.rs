@@ -416,7 +416,9 @@ impl Judge<'_> {
             messages,
             ..
         } = self.circumstances;
-        let Case { calls, sets, long, .. } = *self.case;
+        let Case {
+            calls, sets, long, ..
+        } = *self.case;
         for check in &mut results.checks {
             if let Verdict::Fail(findings) = &mut check.verdict {
                 findings

@@ -63,6 +63,14 @@ pub struct CheckArgs {
         help_heading = "Output"
     )]
     pub minimal: Option<PathBuf>,
+    /// Write the report as a page, like the report.html of a run.
+    #[arg(
+        long,
+        value_name = "FILE",
+        conflicts_with = "verify",
+        help_heading = "Output"
+    )]
+    pub html: Option<PathBuf>,
     /// If the history is linearizable, write the order of calls that proves it to FILE.cert.json.
     #[arg(long, help_heading = "Output")]
     pub certify: bool,

@@ -12,7 +12,7 @@ use args::{CheckArgs, Loudness, OnUnknown, Progress};
 use checkers::Budget;
 use exit::{Exit, Failure};
 use output::{terminal::Terminal, ui::Ui};
-use reports::{Report, RunMeta, VerdictFile, text};
+use reports::{Gist, Report, RunMeta, VerdictFile, html, text};
 use runner::store::{META, RunDir, RunState};
 use serde::Serialize;
 use serde_json::Value;
@@ -51,6 +51,7 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
     if let Some(all) = several::listed(&args.what)? {
         let alone = [
             ("--finding", args.finding.is_some()),
+            ("--html", args.html.is_some()),
             ("--certify", args.certify),
             ("--verify", args.verify.is_some()),
         ];
@@ -83,6 +84,9 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
     for line in &judged.told {
         terminal.say(&format!("{line}\n"));
     }
+    if let Some(to) = &args.html {
+        page(&judged, to)?;
+    }
     let report = &judged.report;
     let (exit, known) = exit_of(report, args, terminal)?;
     let style = terminal.report_style();
@@ -98,13 +102,33 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
         }
     } else {
         let compared = results.map(|results| ("compared", folder::compared(&results, report)));
-        terminal.print(&text::summary(report, style, compared.as_slice()));
+        let page = args
+            .html
+            .as_ref()
+            .map(|it| ("report", it.display().to_string()));
+        let places = Vec::from_iter(compared.into_iter().chain(page));
+        terminal.print(&text::summary(report, style, &places));
     }
     terminal.say(&known);
     terminal.say(&certified);
     // The program exits next. Skip the destructors, because freeing a million calls one by one would take time.
     mem::forget(judged);
     Ok(exit)
+}
+
+/// Writes the page of a history file.
+fn page(judged: &Judged, to: &Path) -> Result<(), Failure> {
+    let meta = &judged.report.meta;
+    if !meta.imported {
+        let again = reports::command::schism(format!("report {}", meta.run));
+        return Err(Failure::usage(format!(
+            "--html is for history files; a run has its report.html, which this writes again: {again}"
+        )));
+    }
+    let report = judged.history.for_page(judged.report.clone());
+    let page = html::page(&report, Gist::of_file(&report).as_ref());
+    files::write(to, |out| out.write_all(page.as_bytes()))
+        .map_err(|e| Failure::usage(format!("cannot write {}: {e}", to.display())))
 }
 
 /// A verdict with notes on how its history was read.

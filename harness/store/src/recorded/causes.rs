@@ -45,7 +45,7 @@ pub(crate) fn gist(dir: &Path, report: &Report) -> Option<Gist> {
     let (mut all, bugs) = (VerdictFile::new(report, 0).findings, report.bugs());
     all.retain(|found| bugs.iter().any(|it| it.0.number == found.number));
     let seen = all.iter().map(|found| (found, scene.sighting(found)));
-    let (found, seen) = seen.min_by_key(|(found, it)| {
+    let (found, _) = seen.min_by_key(|(found, it)| {
         (
             explained.contains_key(&found.number),
             !it.cause().tested,
@@ -56,9 +56,13 @@ pub(crate) fn gist(dir: &Path, report: &Report) -> Option<Gist> {
                 it.harm
             },
             it.harm != Harm::Twice,
-            found.witness.len(),
+            found.seen_at(),
         )
     })?;
+    // The identity of a bug has the faults of its whole proof. The sentence has only those that began before the harm was seen.
+    let mut found = found.clone();
+    found.finding.until = found.seen_at();
+    let (found, seen) = (&found, scene.sighting(&found));
     let mut gist = Gist::default();
     (gist.finding, gist.sentence, gist.experiments) =
         (found.number, seen.sentence(), seen.diagnosis.lines());
