@@ -28,10 +28,11 @@ fn gave_up(shell: &Shell) -> String {
 #[track_caller]
 fn assert_gave_up(shell: &Shell, expected: &str) {
     let card = &shell.record("verdict.json")["cap"];
+    let command = &shell.record("meta.json")["argv"];
     let pattern = regex::Regex::new(&format!("^{expected}$")).expect("a pattern");
     assert!(
         pattern.is_match(&gave_up(shell)),
-        "{}: {card:#}",
+        "{command} gave up {}: {card:#}",
         gave_up(shell)
     );
 }
@@ -132,7 +133,6 @@ mod nightly {
             let shell = Shell::new();
             let flags = format!("{flags} --nodes 3 --expect linearizable");
             run(&shell, "target: embedded", (at, 7), &flags);
-            eprintln!("{flags}");
             assert_gave_up(&shell, expected);
         }
         // Gossip has no registers, and promises only that each message arrives in the end.
