@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 pub use self::{
     account::{Account, Unseen},
     covered::Covered,
-    evidence::{Evidence, Ordeal},
+    evidence::{Evidence, Requirement},
     filesystems::{Trial, Trials},
     moments::Moments,
 };

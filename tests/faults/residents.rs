@@ -195,7 +195,7 @@ mod nightly {
                 let mut steps = shell.records("faults.jsonl");
                 steps.sort_by_key(|it| it["fault"].as_u64());
                 let steps = steps.iter().map(|it| ["what", "step", "ok", "detail"].map(|key| it[key].clone()));
-                let planned = shell.records(analysis::record::LEDGER).len();
+                let planned = shell.records(analysis::record::UNDO_LOG).len();
                 (Vec::from_iter(steps), shell.findings(), planned)
             });
             assert_eq!(resident, ssh, "{before}");

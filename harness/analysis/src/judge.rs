@@ -60,7 +60,7 @@ pub struct RunRecord {
     /// The results of an earlier check. If there are any, nothing is checked again.
     pub judged: Option<Vec<Check>>,
     /// The sieve that has seen all calls during the run, if there is one.
-    pub sifted: WindowedResult,
+    pub windowed_result: WindowedResult,
     /// An event whose call, with those around it, must be in the history even if the run is long.
     pub focus: Option<u64>,
     /// The witnesses of the findings in the run's verdict, if it has one already. [`run`](crate::run) reads them.

@@ -394,7 +394,7 @@ fn run_here(dir: &Path, own: &Path, mut circumstances: RunRecord) -> Result<Judg
     {
         return Ok(subject.judged(history, report));
     }
-    drop(ask.circumstances.sifted.take());
+    drop(ask.circumstances.windowed_result.take());
     subject.judge(&path, &ask)
 }
 

@@ -17,7 +17,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 /// The file in a run directory that lists the faults to undo (the ledger).
-pub const LEDGER: &str = "ledger.jsonl";
+pub const UNDO_LOG: &str = "ledger.jsonl";
 /// The file that records each step of each fault, such as its injection and its healing.
 pub const FAULTS: &str = "faults.jsonl";
 /// The file that says how to reach the run's nodes.

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Cause, Likeness, Need, Sighting};
+use super::{Cause, Likeness, Need, Occurrence};
 
 /// The identity of a finding's bug.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -18,7 +18,7 @@ pub struct Identity {
 }
 
 impl Identity {
-    pub fn of(seen: &Sighting) -> Self {
+    pub fn of(seen: &Occurrence) -> Self {
         let all = &seen.had;
         let is_outer =
             |at: &usize| !all[..*at].contains(&all[*at]) || !all[at + 1..].contains(&all[*at]);

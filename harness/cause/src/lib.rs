@@ -83,7 +83,7 @@ pub struct Experiment {
 
 /// One finding, with what is known about its cause.
 #[derive(Debug, Clone, Default)]
-pub struct Sighting {
+pub struct Occurrence {
     pub harm: Harm,
     /// What was seen, if that is known better than by the harm.
     pub headline: Option<&'static str>,
@@ -245,7 +245,7 @@ impl Cause {
     }
 
     /// Returns whether a finding shows this cause, if its run was given no other conditions. Chance decides what a power loss takes.
-    pub fn is_shown_alone_by(&self, seen: &Sighting) -> bool {
+    pub fn is_shown_alone_by(&self, seen: &Occurrence) -> bool {
         match seen.likeness(self) {
             likeness if seen.cause().tested => likeness == Likeness::Same,
             likeness
@@ -449,7 +449,7 @@ impl Diagnosis {
     }
 }
 
-impl Sighting {
+impl Occurrence {
     pub fn cause(&self) -> &Cause {
         &self.diagnosis.cause
     }

@@ -116,10 +116,10 @@ fn a_sentence_has_the_harm_and_claims_only_a_tested_cause() {
             ..Diagnosis::default()
         };
         let harm = Harm::TakenBack;
-        Sighting {
+        Occurrence {
             harm,
             diagnosis,
-            ..Sighting::default()
+            ..Occurrence::default()
         }
         .sentence()
     };
@@ -143,9 +143,9 @@ fn untested_faults_of_one_kind_keep_what_tells_them_apart() {
 
 #[test]
 fn a_bug_without_faults_is_named_by_its_settings() {
-    let mut seen = Sighting {
+    let mut seen = Occurrence {
         harm: Harm::Isolation,
-        ..Sighting::default()
+        ..Occurrence::default()
     };
     seen.diagnosis.settings = vec!["locking=share".into(), "plan=index".into()];
     assert_eq!(
@@ -156,9 +156,9 @@ fn a_bug_without_faults_is_named_by_its_settings() {
 
 #[test]
 fn runs_that_share_no_fault_are_not_said_to_have_had_none() {
-    let mut seen = Sighting {
+    let mut seen = Occurrence {
         had: vec![Need::new(Kind::Partition, "")],
-        ..Sighting::default()
+        ..Occurrence::default()
     };
     seen.diagnosis.cause = Cause {
         says: "no-recovery".into(),
@@ -250,11 +250,11 @@ fn our_own_names_split_no_cause_but_those_of_the_server_do() {
 #[test]
 fn untested_suspects_hide_no_other_fault_and_follow_no_wrong_answer() {
     let sentence = |harm, near: &[&str], had: &[&str], late: &[Kind]| {
-        let mut seen = Sighting {
+        let mut seen = Occurrence {
             harm,
             had: cause(had, "", false).needs,
             late: late.to_vec(),
-            ..Sighting::default()
+            ..Occurrence::default()
         };
         seen.diagnosis.cause = cause(near, "", false);
         seen.sentence()

@@ -151,9 +151,9 @@ pub trait ClientPool: Send {
     fn refusal(&mut self, within: Duration) -> BoxFuture<'_, Option<(String, String)>>;
 
     /// Returns a switch. While it is on, the workload begins no call.
-    fn hush(&self) -> Arc<AtomicBool>;
+    fn suspension(&self) -> Arc<AtomicBool>;
     /// Makes the clients obey this switch in place of their own.
-    fn hush_by(&mut self, switch: Arc<AtomicBool>);
+    fn suspend_by(&mut self, switch: Arc<AtomicBool>);
     /// Makes every other client of a node give up its calls after this time.
     fn make_impatient(&mut self, after: Duration);
     /// Returns the handle that tells clients which nodes are cut off.
@@ -203,7 +203,7 @@ pub struct Setup<'a> {
     /// The number of bytes after which the journal is compressed.
     pub long_after: u64,
     /// The place where the workload's sieve is left when the clients are closed.
-    pub sifted: WindowedResult,
+    pub windowed_result: WindowedResult,
     /// The calls before a crash, if the clients continue after one. They then make only final calls and writes.
     pub past: Option<HistoryPrefix<'a>>,
     /// Whether spare clients keep asking a node while all of its own wait, if the workload allows that.
@@ -477,7 +477,7 @@ fn driver<O: Codec>(parts: Parts<O>, setup: Setup<'_>) -> Result<Box<dyn ClientP
         ui,
         fail_fast,
         long_after,
-        sifted,
+        windowed_result,
         past,
         clients: count,
         ..
@@ -510,7 +510,7 @@ fn driver<O: Codec>(parts: Parts<O>, setup: Setup<'_>) -> Result<Box<dyn ClientP
             )));
         }
         if let Some(sifting) = sifting {
-            let sieving = WindowedSink::start(sifting, sifted, ui, fail_fast);
+            let sieving = WindowedSink::start(sifting, windowed_result, ui, fail_fast);
             sinks.push(Box::new(sieving.map_err(|e| {
                 Failure::infrastructure(format!("cannot start threads: {e}"))
             })?));
@@ -694,12 +694,12 @@ impl<O: Codec> ClientPool for TypedClients<O> {
         Box::pin(self.refusing.refusal(within))
     }
 
-    fn hush(&self) -> Arc<AtomicBool> {
-        self.writing.hush()
+    fn suspension(&self) -> Arc<AtomicBool> {
+        self.writing.suspension()
     }
 
-    fn hush_by(&mut self, switch: Arc<AtomicBool>) {
-        self.writing.hush_by(switch);
+    fn suspend_by(&mut self, switch: Arc<AtomicBool>) {
+        self.writing.suspend_by(switch);
     }
 
     fn make_impatient(&mut self, after: Duration) {

@@ -26,7 +26,7 @@ pub enum StepRequest {
     /// Each node answers all reads, or refuses them as healthy nodes do.
     Reads,
     /// Each node answers all reads, or fails one.
-    Glance,
+    TryReads,
 }
 
 /// What the calls of a step have shown.
@@ -97,7 +97,7 @@ impl<O: Codec> StepCalls<O> {
         };
         let shared = Arc::clone(&self.shared);
         let inner: Boxed<O> = match wish {
-            StepRequest::Reads | StepRequest::Glance => {
+            StepRequest::Reads | StepRequest::TryReads => {
                 let reads = self.reads();
                 Box::new(Reading::<O> {
                     due: on
@@ -188,7 +188,7 @@ impl<O: Codec> Generator<O> for Writing<O> {
         let heard = &self.shared.lock().heard;
         let is_done = match self.wish {
             StepRequest::Calls(count) => heard.writes.len() >= count as usize,
-            StepRequest::Write | StepRequest::Reads | StepRequest::Glance => heard.has_written,
+            StepRequest::Write | StepRequest::Reads | StepRequest::TryReads => heard.has_written,
         };
         match self.nodes.front().filter(|_| !is_done) {
             _ if !cx.idle() => Next::Pending,

@@ -39,16 +39,24 @@ pub(crate) struct WindowedSink<O: Codec> {
 }
 
 impl<O: Codec> WindowedSink<O> {
-    /// Starts the thread. It leaves the sieve in `sifted` when the sink is closed. With `fail_fast`, a violation stops the clients.
+    /// Starts the thread. It leaves the sieve in `windowed_result` when the sink is closed. With `fail_fast`, a violation stops the clients.
     pub(crate) fn start(
         sifting: WindowedCheck<O>,
-        sifted: WindowedResult,
+        windowed_result: WindowedResult,
         ui: &Arc<dyn Listener>,
         fail_fast: Option<StopToken>,
     ) -> io::Result<Self> {
         let (send, batches) = sync_channel(WAITING);
         let ui = Arc::clone(ui);
-        let work = move || sift(sifting, &batches, &sifted, &*ui, fail_fast.as_ref());
+        let work = move || {
+            sift(
+                sifting,
+                &batches,
+                &windowed_result,
+                &*ui,
+                fail_fast.as_ref(),
+            )
+        };
         let thread = spawn(Box::new(work))?;
         Ok(Self {
             batch: Vec::new(),
@@ -78,7 +86,7 @@ fn spawn(work: Box<dyn FnOnce() + Send>) -> io::Result<JoinHandle<()>> {
 fn sift<O: Codec>(
     mut sifting: WindowedCheck<O>,
     batches: &Receiver<Batch<O>>,
-    sifted: &WindowedResult,
+    windowed_result: &WindowedResult,
     ui: &dyn Listener,
     fail_fast: Option<&StopToken>,
 ) {
@@ -104,7 +112,7 @@ fn sift<O: Codec>(
         }
     }
     flow.finish(&mut sifting);
-    sifted.put(sifting);
+    windowed_result.put(sifting);
 }
 
 impl<O: Codec> Sink<O> for WindowedSink<O> {

@@ -12,8 +12,8 @@ use parking_lot::{Mutex, MutexGuard};
 
 /// The number of calls that must have failed on a node before it counts as silent.
 const SILENT: u32 = 3;
-/// The nanoseconds after which hushed calls look whether they may go on.
-const HUSHED: u64 = 10_000_000;
+/// The nanoseconds after which suspended calls look whether they may go on.
+const SUSPENDED: u64 = 10_000_000;
 
 /// What a node has done with the calls that had to get a write.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -37,7 +37,7 @@ struct State<O: Operation> {
     tallies: Vec<Tally>,
     /// The time since which they count.
     since: Option<Nanos>,
-    is_hushed: Arc<AtomicBool>,
+    is_suspended: Arc<AtomicBool>,
 }
 
 /// The calls of a workload. Its copies share them, so that a later phase can continue where the workload has ended.
@@ -56,7 +56,7 @@ impl<O: Operation> Writing<O> {
             wrote: None,
             tallies: Vec::new(),
             since: None,
-            is_hushed: Arc::default(),
+            is_suspended: Arc::default(),
         };
         let (state, goal) = (Arc::new(Mutex::new(state)), None);
         Self { state, goal }
@@ -97,12 +97,12 @@ impl<O: Operation> Writing<O> {
     }
 
     /// Returns a switch. While it is on, no call begins.
-    pub(crate) fn hush(&self) -> Arc<AtomicBool> {
-        Arc::clone(&self.lock().is_hushed)
+    pub(crate) fn suspension(&self) -> Arc<AtomicBool> {
+        Arc::clone(&self.lock().is_suspended)
     }
 
-    pub(crate) fn hush_by(&self, switch: Arc<AtomicBool>) {
-        self.lock().is_hushed = switch;
+    pub(crate) fn suspend_by(&self, switch: Arc<AtomicBool>) {
+        self.lock().is_suspended = switch;
     }
 
     pub(crate) fn tallies(&self) -> Vec<Tally> {
@@ -117,8 +117,8 @@ impl<O: Operation> Generator<O> for Writing<O> {
         match self.goal {
             Some((_, true)) if state.tallies.iter().all(is_heard) => Next::Done,
             Some((since, false)) if state.wrote >= Some(since) => Next::Done,
-            _ if state.is_hushed.load(Ordering::Relaxed) => {
-                Next::NotBefore(Nanos(cx.now.0 + HUSHED))
+            _ if state.is_suspended.load(Ordering::Relaxed) => {
+                Next::NotBefore(Nanos(cx.now.0 + SUSPENDED))
             }
             _ => state.calls.next(cx),
         }

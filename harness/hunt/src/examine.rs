@@ -2,7 +2,7 @@
 
 use std::{path::Path, time::Instant};
 
-use cause::{Cause, Sighting};
+use cause::{Cause, Occurrence};
 use config::DEFAULT_FILE;
 use exit::Failure;
 use history::Nanos;
@@ -52,7 +52,7 @@ pub(super) struct Examined {
     dir: RunDir,
     /// The finding with which its `bug.md` begins.
     shown: FindingEntry,
-    seen: Sighting,
+    seen: Occurrence,
     recipe: String,
     moments: Vec<String>,
     /// The tries on real filesystems, if the bug needs a power failure.

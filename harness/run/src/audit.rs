@@ -342,7 +342,7 @@ impl<'a> Auditor<'a> {
         if config::can_be_read(self.context.config.workload.0) {
             let all = Vec::from_iter(0..self.by.monitor.cluster.members().len());
             self.clients
-                .step(&self.by.stop, (StepRequest::Glance, &all), self.by.settle)
+                .step(&self.by.stop, (StepRequest::TryReads, &all), self.by.settle)
                 .await?;
         }
         Ok(())

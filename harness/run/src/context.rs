@@ -10,7 +10,7 @@ use std::{
 
 use analysis::{
     health::{Entry, Terms},
-    record::{FAULTS, LEDGER},
+    record::{FAULTS, UNDO_LOG},
 };
 use clients::{ClientPool, Listener, Setup, windowed::WindowedResult};
 use config::{Config, Schedule};
@@ -52,7 +52,7 @@ pub(super) struct RunContext {
     pub(super) all_counters: Vec<Counters>,
     /// While this is on, the workloads that no story steers begin no call.
     pub(super) further_rest: Arc<AtomicBool>,
-    pub(super) sifted: WindowedResult,
+    pub(super) windowed_result: WindowedResult,
     /// The time that the system may take to recover.
     pub(super) settle: Duration,
     /// The user's interrupt.
@@ -85,7 +85,7 @@ impl RunContext {
         stop: StopToken,
     ) -> Result<(Arc<Self>, Box<dyn ClientPool>, Vec<Box<dyn ClientPool>>), Failure> {
         let (config, service, nodes) = (ready.config, ready.service, ready.cluster.members());
-        let (counters, enough, sifted) =
+        let (counters, enough, windowed_result) =
             (Counters::new(), StopToken::new(), WindowedResult::default());
         let settle = settle(&config, &service);
         let listener = ui.clone() as Arc<dyn Listener>;
@@ -108,7 +108,7 @@ impl RunContext {
             ui: &listener,
             fail_fast: config.run.fail_fast.then(|| enough.clone()),
             long_after: config.run.long_after.saturating_mul(1_000_000),
-            sifted: sifted.clone(),
+            windowed_result: windowed_result.clone(),
             past: None,
             // A story says itself when each node is asked.
             has_spare_clients: !config.faults.kinds().is_empty()
@@ -121,11 +121,11 @@ impl RunContext {
         // A story makes the calls of the first workload itself. Otherwise, all rest together.
         let further_rest = match config.schedule {
             Schedule::Story(_) => Arc::default(),
-            _ => clients.hush(),
+            _ => clients.suspension(),
         };
         further
             .iter_mut()
-            .for_each(|it| it.hush_by(Arc::clone(&further_rest)));
+            .for_each(|it| it.suspend_by(Arc::clone(&further_rest)));
         let impatient = config.run.impatient.0;
         for it in further
             .iter_mut()
@@ -184,7 +184,7 @@ impl RunContext {
             counters,
             all_counters,
             further_rest,
-            sifted,
+            windowed_result,
             settle,
             stop,
             enough,
@@ -402,7 +402,7 @@ fn injector(
     sides: Sides,
     are_many: bool,
 ) -> Result<Injector, Failure> {
-    let undo_log = UndoLog::open(&monitor.dir.path().join(LEDGER)).map_err(unrecorded)?;
+    let undo_log = UndoLog::open(&monitor.dir.path().join(UNDO_LOG)).map_err(unrecorded)?;
     let (counters, clock, observer) = (counters.clone(), monitor.clock, monitor.clone());
     let calls = move || {
         let outcomes = counters.snapshot().outcomes;

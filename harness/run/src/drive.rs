@@ -208,7 +208,7 @@ pub(crate) fn analyze(recorded: Recorded, ui: &Ui) -> Result<AnalyzedRun, Failur
     ui.phase("check", Duration::ZERO);
     let check = || {
         let circumstances = RunRecord {
-            sifted: driven.sifted.clone(),
+            windowed_result: driven.windowed_result.clone(),
             ..circumstances(&dir, meta.clone())?
         };
         judge(&dir, circumstances, &signals)

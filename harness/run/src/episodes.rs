@@ -413,7 +413,7 @@ impl<'a> StoryRun<'a> {
         if std::mem::take(&mut self.must_read_cut_off) {
             let cut_off = context.callable(&self.interpreter.cut_off(), &[]);
             match self.interpreter.is_quiet() {
-                true => _ = self.request(StepRequest::Glance, &cut_off, DEGRADED_WAIT),
+                true => _ = self.request(StepRequest::TryReads, &cut_off, DEGRADED_WAIT),
                 false => self.send(&cut_off, CallRequest::Reads),
             }
         }

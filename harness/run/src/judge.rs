@@ -9,7 +9,7 @@ use analysis::judge::RunRecord;
 use exit::Failure;
 use process::{
     bug_report,
-    signals::{PATIENCE, Signals},
+    signals::{GRACE_PERIOD, Signals},
 };
 use reports::Report;
 use runner::store::RunDir;
@@ -54,8 +54,8 @@ pub(super) fn judge(
     let mut stopped = None;
     loop {
         stopped = stopped.or(signals.stop().is_stopped().then(Instant::now));
-        let is_skipped =
-            signals.heal_only().is_stopped() || stopped.is_some_and(|it| it.elapsed() > PATIENCE);
+        let is_skipped = signals.heal_only().is_stopped()
+            || stopped.is_some_and(|it| it.elapsed() > GRACE_PERIOD);
         let beat = Duration::from_millis(50);
         match judged.recv_timeout(beat) {
             Ok(report) => {

@@ -13,7 +13,7 @@ use std::{
 use analysis::{
     health,
     health::{Digests, Ended, Entry, Excuses, FaultExcuses, HEALTH, Health, LastWords},
-    record::{FAULTS, LEDGER, Record},
+    record::{FAULTS, Record, UNDO_LOG},
 };
 use control::{Cluster, Digest, Node, RemoteExt, System};
 use exit::Failure;
@@ -128,7 +128,7 @@ impl NodeMonitor {
         deadman: DeadMan,
         on_step: OnStep,
     ) -> Result<Injector, Failure> {
-        let (undo_log, clock) = (UndoLog::open(&folder.join(LEDGER)), self.clock);
+        let (undo_log, clock) = (UndoLog::open(&folder.join(UNDO_LOG)), self.clock);
         let injector = Injector::new(
             self.cluster.clone(),
             Arc::clone(&self.system),

@@ -160,7 +160,7 @@ fn try_out(
             ui: &(monitor.ui.clone() as Arc<dyn Listener>),
             fail_fast: None,
             long_after: u64::MAX,
-            sifted: Default::default(),
+            windowed_result: Default::default(),
             past: None,
             has_spare_clients: false,
         })?;

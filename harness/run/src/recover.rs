@@ -31,7 +31,7 @@ pub(super) struct WorkloadOutcome {
     /// True if a fault could not be undone.
     pub(super) unhealed: bool,
     pub(super) failure: Option<Failure>,
-    pub(super) sifted: WindowedResult,
+    pub(super) windowed_result: WindowedResult,
     pub(super) monitor: NodeMonitor,
 }
 
@@ -137,14 +137,14 @@ pub(super) async fn recover(
     .await;
     let failure = failure.or(monitor.unrecorded.get().map(Failure::infrastructure));
     // After an error, the journal may lack calls that the windowed checker has seen.
-    let sifted = failure.is_none().then(|| context.sifted.clone());
+    let windowed_result = failure.is_none().then(|| context.windowed_result.clone());
     let injection_error = context.injection_error.get().cloned();
     WorkloadOutcome {
         phases,
         ended: recovered.ended,
         broken: injection_error.into_iter().chain(still_active).collect(),
         unhealed,
-        sifted: sifted.unwrap_or_default(),
+        windowed_result: windowed_result.unwrap_or_default(),
         failure,
         monitor: monitor.clone(),
     }

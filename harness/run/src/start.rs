@@ -3,7 +3,7 @@
 
 use std::{path::Path, sync::Arc, time::Duration};
 
-use analysis::record::LEDGER;
+use analysis::record::UNDO_LOG;
 use args::Loudness;
 use control::{Cluster, Command, RemoteExt as _, System};
 use exit::{Exit, Failure};
@@ -66,7 +66,7 @@ pub(super) fn with_system(
     // Dropping the last reference to `uploads` would remove the uploaded files from the nodes. Keep a reference, because the files
     // are needed until the last filesystem is unmounted.
     let _uploads = Arc::clone(&ready.capabilities.uploads);
-    let undo_log = ready.dir.path().join(LEDGER);
+    let undo_log = ready.dir.path().join(UNDO_LOG);
     let dir = ready.dir.clone();
     let timers = ready.deadman.unused();
     let mut deployed = None;
@@ -159,7 +159,7 @@ fn lay(
     let broken =
         |e: String| Failure::infrastructure(format!("cannot prepare the run for faults: {e}"));
     let undo_log =
-        UndoLog::open(&ready.dir.path().join(LEDGER)).map_err(|e| broken(e.to_string()))?;
+        UndoLog::open(&ready.dir.path().join(UNDO_LOG)).map_err(|e| broken(e.to_string()))?;
     let run = ready.dir.id();
     let uploads = &ready.capabilities.uploads;
     uploads.guard(&ready.deadman).map_err(broken)?;

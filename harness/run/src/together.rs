@@ -107,7 +107,7 @@ pub(super) fn open<'a>(
                 time: time(config),
                 dir: &first.dir.folder(&recorded.folder)?,
                 counters: &counted,
-                sifted: Default::default(),
+                windowed_result: Default::default(),
                 has_spare_clients: false,
                 ..first
             })?,
@@ -269,12 +269,12 @@ impl ClientPool for All {
         self.0[0].last_key()
     }
 
-    fn hush_by(&mut self, switch: Arc<AtomicBool>) {
-        self.0[0].hush_by(switch);
+    fn suspend_by(&mut self, switch: Arc<AtomicBool>) {
+        self.0[0].suspend_by(switch);
     }
 
-    fn hush(&self) -> Arc<AtomicBool> {
-        self.0[0].hush()
+    fn suspension(&self) -> Arc<AtomicBool> {
+        self.0[0].suspension()
     }
 
     fn cut_off(&self) -> CutOff {

@@ -17,7 +17,7 @@ const CALLS: u64 = 100;
 #[serde(default)]
 pub struct Evidence {
     /// What counts.
-    pub needs: Ordeal,
+    pub needs: Requirement,
     /// Whether it counts only on several nodes.
     pub several_nodes: bool,
     /// Their number, in the clusters that gave a verdict.
@@ -27,7 +27,7 @@ pub struct Evidence {
 /// What a system must have withstood.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Ordeal {
+pub enum Requirement {
     /// A live fault whose effect was verified, and that did not hit only companions.
     #[default]
     Strike,
@@ -42,9 +42,9 @@ impl Evidence {
     pub fn count(&mut self, nodes: usize, strikes: u64, states: u64) {
         self.has += match self.needs {
             _ if self.several_nodes && nodes < 2 => 0,
-            Ordeal::Strike => strikes,
-            Ordeal::CrashState => states,
-            Ordeal::Run => 1,
+            Requirement::Strike => strikes,
+            Requirement::CrashState => states,
+            Requirement::Run => 1,
         };
     }
 
@@ -75,12 +75,12 @@ impl Hunt {
             .count() as u64;
         let calls = covered.calls + covered.states;
         let ordeal = match needs {
-            Ordeal::Strike if covered.warnings.contains_key("only-companions") => {
+            Requirement::Strike if covered.warnings.contains_key("only-companions") => {
                 "a strike at a server that has clients"
             }
-            Ordeal::Strike => "a strike",
-            Ordeal::CrashState => "a crash state",
-            Ordeal::Run => "with faults ruled out, a run",
+            Requirement::Strike => "a strike",
+            Requirement::CrashState => "a crash state",
+            Requirement::Run => "with faults ruled out, a run",
         };
         let place = if several_nodes {
             " on several nodes"

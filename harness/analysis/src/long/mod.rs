@@ -99,7 +99,7 @@ fn survey<O: Codec>(
     let is_judged = circumstances.judged.is_some();
     if !is_judged {
         match circumstances
-            .sifted
+            .windowed_result
             .take()
             .and_then(|any| any.downcast().ok())
         {

@@ -5,7 +5,7 @@
 //! only one [`Signals`], and every run in progress listens to it.
 //!
 //! Before the first call, nothing has to be finished. The signal then ends the commands on the nodes ([`control::interrupt`]), and the
-//! run removes what it has deployed. If other work holds that up, the program exits after [`PATIENCE`].
+//! run removes what it has deployed. If other work holds that up, the program exits after [`GRACE_PERIOD`].
 //!
 //! The signal handlers only set flags. A thread polls them, and they are also read whenever a caller asks for the exit code.
 
@@ -27,7 +27,7 @@ use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The longest time after a signal for work that need not be finished: preparing a run, or checking it.
-pub const PATIENCE: Duration = Duration::from_secs(10);
+pub const GRACE_PERIOD: Duration = Duration::from_secs(10);
 
 /// The action that the user has requested, according to the number of signals so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -146,7 +146,7 @@ impl Signals {
         loop {
             std::thread::sleep(POLL_INTERVAL);
             self.look();
-            if interrupt::due_since().is_some_and(|it| it.elapsed() > PATIENCE) {
+            if interrupt::due_since().is_some_and(|it| it.elapsed() > GRACE_PERIOD) {
                 self.wish(Wish::Leave);
             }
         }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use analysis::record::{ACCESS, LEDGER};
+use analysis::record::{ACCESS, UNDO_LOG};
 use args::HealArgs;
 use exit::{Exit, Failure};
 use lab::Lab;
@@ -87,7 +87,7 @@ fn sweep() -> bool {
 
 /// Returns whether a run may have left faults or data on nodes, so that its folder is needed to heal them.
 pub(super) fn is_needed(run: &RunDir) -> bool {
-    let path = run.path().join(LEDGER);
+    let path = run.path().join(UNDO_LOG);
     let owes = path.exists() && !UndoLog::open(&path).is_ok_and(|it| it.outstanding().is_empty());
     let is_gone = || access(run).is_ok_and(|it| it.is_some_and(|it| gone(&it).is_some()));
     namespaces::is_left(run.path()) || Deployed::is_left(run.path()) || owes && !is_gone()
@@ -95,7 +95,7 @@ pub(super) fn is_needed(run: &RunDir) -> bool {
 
 /// Takes the lease of a run's hosts, if healing the run may change them. For a lab, this thread enters its network.
 fn lease(run: &RunDir) -> Result<Option<Lease>, Failure> {
-    let path = run.path().join(LEDGER);
+    let path = run.path().join(UNDO_LOG);
     let has_commands = |it: UndoLog| !it.outstanding().is_empty() || !it.timers().is_empty();
     let has_commands = path.exists() && UndoLog::open(&path).is_ok_and(has_commands);
     let access = match access(run)? {
@@ -158,7 +158,7 @@ fn heal_faults(run: &RunDir, terminal: &Terminal) -> Result<Option<Exit>, Failur
         // created the directory, so it is safe to remove.
         let _ = std::fs::remove_dir_all(place);
     }
-    let path = run.path().join(LEDGER);
+    let path = run.path().join(UNDO_LOG);
     if !path.exists() {
         return Ok(None);
     }

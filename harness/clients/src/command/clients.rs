@@ -179,7 +179,7 @@ impl WorkloadRunner for Starter {
             time: setup.time,
             settle: setup.settle,
             ui: Arc::clone(setup.ui),
-            hush: Arc::default(),
+            suspension: Arc::default(),
             has_connected: false,
             has_worked: false,
             longest_failure: None,
@@ -327,7 +327,7 @@ struct Running {
     time: Duration,
     settle: Duration,
     ui: Arc<dyn Listener>,
-    hush: Arc<AtomicBool>,
+    suspension: Arc<AtomicBool>,
     cut_off: CutOff,
     /// Whether any start of the load was seen with a connection to a node.
     has_connected: bool,
@@ -351,13 +351,14 @@ impl Running {
             Err(e) => return self.failed(Outcome::Fail(unstarted(e)), Duration::ZERO),
         };
         let began = Instant::now();
-        let (mut status, mut is_connected, mut is_hushed, mut look) = (None, false, false, began);
+        let (mut status, mut is_connected, mut is_suspended, mut look) =
+            (None, false, false, began);
         while status.is_none() && Instant::now() < until && !stop.is_stopped() {
             status = session.poll().await;
             self.record.tick()?;
-            if is_hushed != self.hush.load(Ordering::Relaxed) {
-                is_hushed = !is_hushed;
-                session.signal(if is_hushed {
+            if is_suspended != self.suspension.load(Ordering::Relaxed) {
+                is_suspended = !is_suspended;
+                session.signal(if is_suspended {
                     Signal::STOP
                 } else {
                     Signal::CONT
@@ -407,7 +408,7 @@ impl Running {
         let until = Instant::now() + time;
         self.record.begin(Call::KeepRunning)?;
         while Instant::now() < until && !stop.is_stopped() {
-            if self.hush.load(Ordering::Relaxed) || !self.load(stop, until).await? {
+            if self.suspension.load(Ordering::Relaxed) || !self.load(stop, until).await? {
                 sleep(AGAIN.min(until.saturating_duration_since(Instant::now()))).await;
             }
         }
@@ -519,12 +520,12 @@ impl ClientPool for Running {
         LastKey::default()
     }
 
-    fn hush(&self) -> Arc<AtomicBool> {
-        Arc::clone(&self.hush)
+    fn suspension(&self) -> Arc<AtomicBool> {
+        Arc::clone(&self.suspension)
     }
 
-    fn hush_by(&mut self, switch: Arc<AtomicBool>) {
-        self.hush = switch;
+    fn suspend_by(&mut self, switch: Arc<AtomicBool>) {
+        self.suspension = switch;
     }
 
     fn cut_off(&self) -> CutOff {

@@ -1,12 +1,12 @@
 //! Decides by experiments whether a finding belongs to a known bug: it does if the conditions of that bug suffice for it.
 
-use cause::{Likeness, Sighting};
+use cause::{Likeness, Occurrence};
 use exit::Failure;
 use reports::hunt::Standing;
 use runner::store::RunDir;
 use store::{
     publish::rate::{HITS, RISK, Rate},
-    recorded::causes::Scene,
+    recorded::causes::RunFacts,
 };
 
 use super::{Hunter, POLL_INTERVAL};
@@ -133,7 +133,7 @@ impl Hunter<'_> {
         &self,
         job: usize,
         whole: &Replay,
-        seen: &Sighting,
+        seen: &Occurrence,
         suspect: &Suspect,
         most: u32,
     ) -> Result<ConditionsResult, Failure> {
@@ -172,7 +172,7 @@ impl Hunter<'_> {
             let had_conditions = || {
                 runs.iter()
                     .flat_map(|it| &it.dir)
-                    .any(|it| cause.is_met_by(&Scene::read(it.path()).needs()))
+                    .any(|it| cause.is_met_by(&RunFacts::read(it.path()).needs()))
             };
             let is_live_alone = std::ptr::eq(replay, &alone) && !is_state && cause.tested;
             let shows = tried

@@ -1,7 +1,7 @@
 //! Finds the releases in which a bug came or went. A fix is often made in several series, such as 3.4 and 3.5, so each is bisected apart.
 
 use exit::Failure;
-use store::publish::rate::{HITS, PATIENCE, RISK, Rate};
+use store::publish::rate::{HITS, MOST_UNDECIDED, RISK, Rate};
 
 /// The accepted chance that the release at an edge has the bug after all. A search has several occasions to go wrong.
 const AT_THE_EDGE: f64 = 0.002;
@@ -34,7 +34,7 @@ impl Release {
     }
 
     pub fn is_untestable(&self) -> bool {
-        self.unclear >= PATIENCE && !self.has_bug()
+        self.unclear >= MOST_UNDECIDED && !self.has_bug()
     }
 
     pub fn has_bug(&self) -> bool {
@@ -104,7 +104,10 @@ fn next(all: &[Release], most: u32) -> Option<usize> {
     }
     let lacks = |at: &usize, risk| !all[*at].has_bug() && tries(at) < rate.enough(risk);
     let for_rate = |at: &usize| {
-        rate.hits < HITS && all[*at].has_bug() && tries(at) < most && all[*at].unclear < PATIENCE
+        rate.hits < HITS
+            && all[*at].has_bug()
+            && tries(at) < most
+            && all[*at].unclear < MOST_UNDECIDED
     };
     let is_begun = |at: &usize| (ends.contains(at) || tries(at) > 0) && lacks(at, RISK);
     let narrow = |Edge { seen, unseen }| {

@@ -12,7 +12,7 @@ use analysis::{
     record::Record,
 };
 use campaign::Ended;
-use cause::{Cause, Sighting};
+use cause::{Cause, Occurrence};
 use checkers::health::{CODES, DIVERGED, NO_RECOVERY, NO_RESTART};
 use exit::{Exit, Failure};
 use history::{Nanos, fault::FaultSpan};
@@ -23,7 +23,7 @@ use reports::{
     across::{Ending, Fingerprint},
 };
 use runner::store::{RunDir, Store};
-use store::recorded::{causes::Scene, signature, signature::Mark};
+use store::recorded::{causes::RunFacts, signature, signature::Mark};
 use workloads::{Watches, Workload as _};
 
 impl Outcome {
@@ -101,7 +101,7 @@ pub(crate) struct Symptom {
     /// The faults that began before the first finding ended, each as its kind and what it did.
     pub(crate) after: Vec<(String, String)>,
     /// The harm of the first finding, and what is known about its cause.
-    pub(crate) seen: Sighting,
+    pub(crate) seen: Occurrence,
     /// The time of the first fault amid its calls, if there are few.
     pub(crate) first_suspect: Option<Nanos>,
     /// The time by which the earliest of the findings was certain. A loss is so only at the last reads, long after its episode.
@@ -235,7 +235,7 @@ impl Outcome {
         let undo_log = self
             .dir
             .as_ref()
-            .map(|dir| dir.path().join(analysis::record::LEDGER));
+            .map(|dir| dir.path().join(analysis::record::UNDO_LOG));
         let undo_log = undo_log
             .filter(|path| path.exists())
             .map(|path| nemesis::UndoLog::open(&path));
@@ -274,12 +274,16 @@ pub(super) fn symptoms(
     if findings.is_empty() {
         return Ok(Vec::new());
     }
-    let scene = Scene::read(dir.path());
+    let run_facts = RunFacts::read(dir.path());
     let explained = store::recorded::explained::findings(dir.path());
     let is_down = findings.iter().any(|found| found.code == NO_RESTART);
     let has_diverged = findings.iter().any(|found| found.code == DIVERGED);
     let mut all: Vec<Symptom> = Vec::new();
-    let mut findings = Vec::from_iter(findings.into_iter().map(|it| (scene.sighting(&it), it)));
+    let mut findings = Vec::from_iter(
+        findings
+            .into_iter()
+            .map(|it| (run_facts.occurrence(&it), it)),
+    );
     findings.sort_by_key(|it| it.0.harm);
     for (seen, found) in findings {
         // Where a node does not start, it is no news that the cluster does not serve.
@@ -288,15 +292,15 @@ pub(super) fn symptoms(
         }
         let caveat = explained.get(&found.number);
         let signature =
-            signature::of_finding(dir.path(), &found, &scene.entries).unwrap_or_default();
+            signature::of_finding(dir.path(), &found, &run_facts.entries).unwrap_or_default();
         let documented = caveat.map(|_| "documented");
         let before = |fault: &&FaultSpan| fault.overlaps(Nanos(0), found.until);
         let after = faults.iter().filter(before);
         let mark = Mark::new(&found.code, &signature, Some(documented.is_some()));
-        let basis = signature::basis(&found, &scene.entries);
+        let basis = signature::basis(&found, &run_facts.entries);
         let symptom = Symptom {
             seen,
-            first_suspect: scene.first_suspect(&found),
+            first_suspect: run_facts.first_suspect(&found),
             first_sign: found.until,
             bug: None,
             unlike: Vec::new(),

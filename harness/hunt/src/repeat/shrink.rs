@@ -34,7 +34,7 @@ use runner::store::RunDir;
 use store::publish::{
     bug::assignment,
     index,
-    rate::{HITS, MOST, PATIENCE, RISK, Rate},
+    rate::{HITS, MOST, MOST_UNDECIDED, RISK, Rate},
 };
 
 use super::{
@@ -646,7 +646,7 @@ impl<'a> Search<'a> {
                 }
                 Tried::Broken(why) => {
                     broken += 1;
-                    if broken == PATIENCE {
+                    if broken == MOST_UNDECIDED {
                         return Err(Stop::Failed(Failure::infrastructure(why)));
                     }
                 }

@@ -18,7 +18,7 @@ use generator::Seed;
 use kit::Deployment;
 use nemesis::Kind;
 use registry::{RegisteredTarget, TargetKind};
-use reports::hunt::{Covered, Evidence, Ordeal};
+use reports::hunt::{Covered, Evidence, Requirement};
 use run::{
     provision::roles,
     survey::{Abilities, Survey},
@@ -325,9 +325,9 @@ impl Swarm {
         }
         to_cover.evidence = Some(Evidence {
             needs: match self.config.faults.0.is_empty() {
-                _ if self.only_crashes() => Ordeal::CrashState,
-                true => Ordeal::Run,
-                false => Ordeal::Strike,
+                _ if self.only_crashes() => Requirement::CrashState,
+                true => Requirement::Run,
+                false => Requirement::Strike,
             },
             several_nodes: self.survey.nodes.len() > 1,
             has: 0,

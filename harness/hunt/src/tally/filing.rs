@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use cause::{Cause, Likeness, Need, Sighting};
+use cause::{Cause, Likeness, Need, Occurrence};
 use checkers::health::{DIVERGED, NO_RECOVERY};
 use reports::{
     across::Fingerprint,
@@ -53,7 +53,7 @@ pub(super) struct Notes {
     kinds: BTreeSet<String>,
 }
 
-fn rank(seen: &Sighting) -> u8 {
+fn rank(seen: &Occurrence) -> u8 {
     if seen.cause().first_start {
         u8::MAX
     } else {
@@ -347,7 +347,7 @@ impl Tally {
     }
 
     /// Lets a finding stand for an entry.
-    pub(crate) fn describe(&mut self, id: &Fingerprint, seen: &Sighting) {
+    pub(crate) fn describe(&mut self, id: &Fingerprint, seen: &Occurrence) {
         let account = self.record.hunt.accounts.entry(id.to_string()).or_default();
         (account.sentence, account.experiments) = (seen.sentence(), seen.diagnosis.lines());
         account.rank = rank(seen);

@@ -6,13 +6,13 @@ use checkers::health::NO_RECOVERY;
 use reports::{
     account::{Sort, State},
     across::Fingerprint,
-    hunt::{Bug, Covered, Evidence, Hunt, Map, Ordeal},
+    hunt::{Bug, Covered, Evidence, Hunt, Map, Requirement},
 };
 
 use super::*;
 use crate::repeat::outcome::Symptom;
 
-fn tally(needs: Ordeal, nodes: usize) -> Tally {
+fn tally(needs: Requirement, nodes: usize) -> Tally {
     let (mut hunt, mut covered, mut evidence) = <(Hunt, Covered, Evidence)>::default();
     (evidence.needs, evidence.several_nodes) = (needs, nodes > 1);
     covered.evidence = Some(evidence);
@@ -102,7 +102,7 @@ impl Tally {
 
 #[test]
 fn a_cluster_passes_only_after_a_strike_on_several_nodes_with_a_verdict() {
-    let mut tally = tally(Ordeal::Strike, 3);
+    let mut tally = tally(Requirement::Strike, 3);
     assert_eq!(tally.conclude(), Exit::Unknown);
     for (nodes, outcome) in [
         (1, run(Ending::Pass, 9000, 30)),
@@ -133,14 +133,22 @@ fn a_cluster_passes_only_after_a_strike_on_several_nodes_with_a_verdict() {
 #[test]
 fn the_evidence_is_of_the_kind_that_was_asked_for_and_50_calls_are_none() {
     for (needs, outcome, exit) in [
-        (Ordeal::Strike, run(Ending::Pass, 100, 1), Exit::Pass),
-        (Ordeal::Strike, run(Ending::Pass, 100, 0), Exit::Unknown),
-        (Ordeal::Strike, run(Ending::Pass, 50, 1), Exit::Unknown),
-        (Ordeal::Run, run(Ending::Pass, 100, 0), Exit::Pass),
-        (Ordeal::Run, run(Ending::Pass, 50, 0), Exit::Unknown),
-        (Ordeal::CrashState, states(Ending::Pass, 90, 60), Exit::Pass),
+        (Requirement::Strike, run(Ending::Pass, 100, 1), Exit::Pass),
         (
-            Ordeal::CrashState,
+            Requirement::Strike,
+            run(Ending::Pass, 100, 0),
+            Exit::Unknown,
+        ),
+        (Requirement::Strike, run(Ending::Pass, 50, 1), Exit::Unknown),
+        (Requirement::Run, run(Ending::Pass, 100, 0), Exit::Pass),
+        (Requirement::Run, run(Ending::Pass, 50, 0), Exit::Unknown),
+        (
+            Requirement::CrashState,
+            states(Ending::Pass, 90, 60),
+            Exit::Pass,
+        ),
+        (
+            Requirement::CrashState,
             states(Ending::Pass, 90, 2),
             Exit::Unknown,
         ),
@@ -155,7 +163,7 @@ fn half_of_the_clusters_need_a_verdict() {
         (Ending::Unknown, Exit::Unknown),
         (Ending::Error, Exit::Infrastructure),
     ] {
-        let mut tally = tally(Ordeal::Strike, 1);
+        let mut tally = tally(Requirement::Strike, 1);
         let exits = [Ending::Pass, ending, ending].map(|it| tally.after(1, &run(it, 500, 1)));
         assert_eq!(exits, [Exit::Pass, Exit::Pass, exit]);
     }
@@ -170,7 +178,7 @@ fn only_a_recording_with_file_operations_whose_states_all_passed_is_exhausted() 
         (states(Ending::Unknown, 90, 200), 0),
         (states(Ending::Fail, 90, 200), 0),
     ] {
-        let mut tally = tally(Ordeal::Strike, 1);
+        let mut tally = tally(Requirement::Strike, 1);
         tally.after(1, &outcome);
         assert_eq!(tally.exhausted.len(), exhausted);
     }
@@ -186,7 +194,7 @@ fn a_symptom_is_listed_once_and_only_a_new_bug_needs_no_evidence() {
             [Exit::Unknown, Exit::Pass],
         ),
     ] {
-        let mut tally = tally(Ordeal::Strike, 3);
+        let mut tally = tally(Requirement::Strike, 3);
         assert_eq!([1, 3].map(|nodes| tally.after(nodes, &outcome)), exits);
         assert!(matches!(tally.record.hunt.bugs[..], [Bug { seen: 2, .. }]));
     }
@@ -208,7 +216,7 @@ fn caused(code: &str, needs: &[&str], tested: bool) -> Outcome {
 }
 
 fn accepting(id: &Fingerprint) -> Tally {
-    let mut tally = tally(Ordeal::Strike, 1);
+    let mut tally = tally(Requirement::Strike, 1);
     let entry = format!("{{ fingerprint: '{id}', case: kv, title: lost, since: 2026-01-01 }}");
     tally
         .baseline
@@ -253,7 +261,7 @@ fn an_entry_of_a_released_baseline_covers_its_symptom_whatever_the_cause() {
 
 #[test]
 fn a_cause_that_is_found_late_takes_in_its_earlier_symptoms() {
-    let mut tally = tally(Ordeal::Strike, 1);
+    let mut tally = tally(Requirement::Strike, 1);
     for outcome in [
         caused("G0", &[WAL], false),
         caused("G1a", &[ERROR, WAL], false),
@@ -275,7 +283,7 @@ fn a_cause_that_is_found_late_takes_in_its_earlier_symptoms() {
 #[test]
 fn missing_data_is_not_listed_below_a_surplus_for_a_fault_in_common() {
     for (first, listed) in [("invented", 2), ("lost", 1), ("G0", 1)] {
-        let mut tally = tally(Ordeal::Strike, 1);
+        let mut tally = tally(Requirement::Strike, 1);
         for shows in [first, "stale"] {
             tally.after(1, &caused(shows, &["{ fault: partition }"], true));
             tally.regroup();
@@ -288,12 +296,12 @@ fn missing_data_is_not_listed_below_a_surplus_for_a_fault_in_common() {
 fn a_node_that_is_stuck_on_its_data_is_no_doubtful_case() {
     let mut outcome = failure(NO_RECOVERY, None);
     outcome.symptoms[0].seen.is_stuck = true;
-    assert_eq!(tally(Ordeal::Strike, 3).after(3, &outcome), Exit::Fail);
+    assert_eq!(tally(Requirement::Strike, 3).after(3, &outcome), Exit::Fail);
 }
 
 #[test]
 fn crash_states_count_as_faults_that_were_tried_and_the_impossible_is_folded_away() {
-    let (mut tally, mut plan) = (tally(Ordeal::CrashState, 1), Plan::example(1, true));
+    let (mut tally, mut plan) = (tally(Requirement::CrashState, 1), Plan::example(1, true));
     let kinds = [("kill", true), ("lose-unsynced", true), ("fill", false)];
     tally.record.hunt.covered.as_mut().unwrap().kinds = kinds.map(|it| (it.0.into(), it.1)).into();
     let origin = config::Origin::Defaults;
@@ -328,7 +336,7 @@ fn experiments_make_a_finding_known_only_if_it_had_the_accepted_conditions() {
 
 #[test]
 fn what_the_user_named_must_happen_in_a_cluster_with_a_verdict() {
-    let mut tally = tally(Ordeal::Strike, 1);
+    let mut tally = tally(Requirement::Strike, 1);
     let covered = tally.record.hunt.covered.as_mut().unwrap();
     covered.account.ask(Sort::Fault, "pause", true);
     for (verdict, state, exit) in [
@@ -351,7 +359,7 @@ fn crash_states_with_only_accepted_findings_are_evidence_unless_the_rest_is_unkn
             exit: exit.code(),
             ..states(Ending::Fail, 90, 200)
         };
-        assert_eq!(tally(Ordeal::CrashState, 1).after(1, &outcome), exit);
+        assert_eq!(tally(Requirement::CrashState, 1).after(1, &outcome), exit);
     }
 }
 
@@ -362,7 +370,7 @@ fn strikes_on_companions_alone_are_no_evidence() {
             of_companions,
             ..run(Ending::Pass, 500, 3)
         };
-        assert_eq!(tally(Ordeal::Strike, 1).after(1, &outcome), exit);
+        assert_eq!(tally(Requirement::Strike, 1).after(1, &outcome), exit);
     }
 }
 
@@ -376,7 +384,7 @@ fn replication_needs_episodes_and_a_change_of_leader_if_the_system_has_failover(
         (true, 0, false, Exit::Pass),
         (false, 0, false, Exit::Unknown),
     ] {
-        let (mut tally, mut plan) = (tally(Ordeal::Strike, 3), Plan::example(3, false));
+        let (mut tally, mut plan) = (tally(Requirement::Strike, 3), Plan::example(3, false));
         tally.record.hunt.covered.as_mut().unwrap().account = asked.clone();
         let mut outcome = run(Ending::Pass, 500, 3);
         outcome
@@ -391,7 +399,7 @@ fn replication_needs_episodes_and_a_change_of_leader_if_the_system_has_failover(
 
 #[test]
 fn a_tour_goes_on_after_a_finding_and_counts_only_if_it_was_judged() {
-    let (mut tally, mut plan) = (tally(Ordeal::Strike, 3), Plan::example(3, false));
+    let (mut tally, mut plan) = (tally(Requirement::Strike, 3), Plan::example(3, false));
     tally.record.hunt.covered.as_mut().unwrap().tour = Some(vec!["all".to_owned()]);
     plan.is_tour = true;
     let covered = |tally: &Tally| tally.record.hunt.covered.clone().unwrap();
@@ -417,7 +425,7 @@ fn a_tour_goes_on_after_a_finding_and_counts_only_if_it_was_judged() {
 
 #[test]
 fn a_tour_that_gets_no_further_is_given_up_and_the_first_line_says_so() {
-    let (mut tally, mut plan) = (tally(Ordeal::Strike, 3), Plan::example(3, false));
+    let (mut tally, mut plan) = (tally(Requirement::Strike, 3), Plan::example(3, false));
     tally.record.hunt.covered.as_mut().unwrap().tour = Some(vec!["all".to_owned()]);
     plan.is_tour = true;
     for is_given_up in [false, false, true] {
@@ -433,7 +441,7 @@ fn a_tour_that_gets_no_further_is_given_up_and_the_first_line_says_so() {
 
 #[test]
 fn one_witness_is_blamed_but_damage_that_all_see_is_traced_by_the_mixes() {
-    let mut tally = tally(Ordeal::Strike, 3);
+    let mut tally = tally(Requirement::Strike, 3);
     let mut after = |mix: &[&'static str], witnesses: &[&str]| {
         let (mut plan, mut outcome) = (Plan::example(3, false), failure("lost-write", None));
         plan.workloads = mix.to_vec();
@@ -460,7 +468,7 @@ fn one_witness_is_blamed_but_damage_that_all_see_is_traced_by_the_mixes() {
 
 #[test]
 fn the_next_release_keeps_the_moments_but_not_the_exhausted_crash_states() {
-    let mut earlier = tally(Ordeal::Strike, 3).record;
+    let mut earlier = tally(Requirement::Strike, 3).record;
     earlier
         .moments
         .moments

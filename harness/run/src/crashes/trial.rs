@@ -231,7 +231,7 @@ impl Log {
             ui: &(ui.clone() as Arc<dyn clients::Listener>),
             fail_fast: None,
             long_after: u64::MAX,
-            sifted: Default::default(),
+            windowed_result: Default::default(),
             past,
             has_spare_clients: false,
         })

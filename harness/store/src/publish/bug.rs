@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use analysis::{
     health::{Entry, LastWords},
-    record::{FAULTS, LEDGER, fault_events, lines},
+    record::{FAULTS, UNDO_LOG, fault_events, lines},
 };
 use config::{Config, Layers, Schedule};
 use exit::Failure;
@@ -192,7 +192,7 @@ fn recipe_of(dir: &RunDir, report: &Report, layers: &Layers, config: &Config) ->
         .ok();
     }
     let is_script = config.schedule.script().is_some();
-    if (injected.len() <= LINES || is_script) && dir.path().join(LEDGER).exists() {
+    if (injected.len() <= LINES || is_script) && dir.path().join(UNDO_LOG).exists() {
         let layers = recipe::scripted(dir, &report.meta, layers.clone()).ok()?;
         if let Some(lines) = layers.config().ok()?.schedule.script() {
             return recipe::text(&layers, lines, &file).ok();

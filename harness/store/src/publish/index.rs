@@ -19,7 +19,7 @@ use serde::Deserialize as _;
 use serde_json::Value;
 
 use super::{baseline::Known, overview::Folder};
-use crate::recorded::causes::Scene;
+use crate::recorded::causes::RunFacts;
 
 /// The file name of the overview page, which is in the same directory as the index.
 pub const PAGE: &str = "index.html";
@@ -66,7 +66,7 @@ fn entry(run: &RunEntry, verdict: &Value, brief: Option<Brief>) -> Option<Entry>
     entry.is_try = is_try;
     let findings = Vec::<FindingEntry>::deserialize(&verdict["findings"]).unwrap_or_default();
     if !findings.is_empty() {
-        let identities = Scene::read(&run.path).identities(&findings);
+        let identities = RunFacts::read(&run.path).identities(&findings);
         for (seen, identity) in entry.findings.iter_mut().zip(identities) {
             seen.identity = serde_json::to_value(identity).ok();
         }

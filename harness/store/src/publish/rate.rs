@@ -12,7 +12,7 @@ pub const HITS: u32 = 3;
 /// The largest number of tries that any rate calls for.
 pub const MOST: u32 = 50;
 /// The number of tries in a row without a verdict after which no more are made.
-pub const PATIENCE: u32 = 3;
+pub const MOST_UNDECIDED: u32 = 3;
 
 /// How many of several tries showed an event.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -10,7 +10,7 @@ use analysis::{
     health::Entry,
     record::{FAULTS, fault_events, lines},
 };
-use cause::{Cause, Diagnosis, Harm, Identity, Met, Need, Sighting, distinct, neutral};
+use cause::{Cause, Diagnosis, Harm, Identity, Met, Need, Occurrence, distinct, neutral};
 use checkers::health::{NO_RECOVERY, NO_RESTART, SUSPICIOUS_LOG};
 use history::{
     Nanos,
@@ -41,10 +41,10 @@ pub fn diagnosis(dir: &Path) -> Option<Diagnosis> {
 /// Returns the gist of a run: that of the worst finding whose cause is known, or else of the worst.
 pub(crate) fn gist(dir: &Path, report: &Report) -> Option<Gist> {
     report.findings.first().filter(|_| !report.meta.imported)?;
-    let (scene, explained) = (Scene::read(dir), explained::findings(dir));
+    let (run_facts, explained) = (RunFacts::read(dir), explained::findings(dir));
     let (mut all, bugs) = (VerdictFile::new(report, 0).findings, report.bugs());
     all.retain(|found| bugs.iter().any(|it| it.0.number == found.number));
-    let seen = all.iter().map(|found| (found, scene.sighting(found)));
+    let seen = all.iter().map(|found| (found, run_facts.occurrence(found)));
     let (found, _) = seen.min_by_key(|(found, it)| {
         (
             explained.contains_key(&found.number),
@@ -62,13 +62,13 @@ pub(crate) fn gist(dir: &Path, report: &Report) -> Option<Gist> {
     // The identity of a bug has the faults of its whole proof. The sentence has only those that began before the harm was seen.
     let mut found = found.clone();
     found.finding.until = found.seen_at();
-    let (found, seen) = (&found, scene.sighting(&found));
+    let (found, seen) = (&found, run_facts.occurrence(&found));
     let mut gist = Gist::default();
     (gist.finding, gist.sentence, gist.experiments) =
         (found.number, seen.sentence(), seen.diagnosis.lines());
-    gist.faults = scene.to_draw(found, seen.cause());
+    gist.faults = run_facts.to_draw(found, seen.cause());
     gist.missed = found.missed.zip(found.shown_by);
-    gist.leaders = scene
+    gist.leaders = run_facts
         .story
         .iter()
         .filter_map(|it| Some((it.at, it.leader.clone()?)))
@@ -85,7 +85,7 @@ pub fn told(dir: &Path, report: Report) -> Report {
 }
 
 /// What has happened to the nodes of a run.
-pub struct Scene<'a> {
+pub struct RunFacts<'a> {
     dir: &'a Path,
     faults: Vec<(FaultSpan, Need)>,
     story: Vec<StepRecord>,
@@ -93,7 +93,7 @@ pub struct Scene<'a> {
     diagnosis: Option<Diagnosis>,
 }
 
-impl<'a> Scene<'a> {
+impl<'a> RunFacts<'a> {
     /// Reads a run. It was judged from the same files, so their errors have been reported.
     pub fn read(dir: &'a Path) -> Self {
         let events = fault_events(&dir.join(FAULTS)).unwrap_or_default();
@@ -193,7 +193,7 @@ impl<'a> Scene<'a> {
         all.into_iter().map(|it| it.1).collect()
     }
 
-    pub fn sighting(&self, found: &FindingEntry) -> Sighting {
+    pub fn occurrence(&self, found: &FindingEntry) -> Occurrence {
         let (all, near) = (self.before(found), self.near(found));
         let harm = found.harm;
         let signature = signature::of_finding(self.dir, found, &self.entries).unwrap_or_default();
@@ -256,7 +256,7 @@ impl<'a> Scene<'a> {
                 (harm.is_vague() || harm == Harm::NoProgress).then(|| found.title.clone() + &logged)
             }
         };
-        Sighting {
+        Occurrence {
             harm,
             headline: Some(harm.headline(found)),
             detail,
@@ -274,7 +274,7 @@ impl<'a> Scene<'a> {
         let down = all.iter().find(|it| it.code == NO_RESTART);
         let of = |found: &FindingEntry| {
             Identity::of(
-                &self.sighting(down.filter(|_| found.code == NO_RECOVERY).unwrap_or(found)),
+                &self.occurrence(down.filter(|_| found.code == NO_RECOVERY).unwrap_or(found)),
             )
         };
         let mut each = Vec::from_iter(all.iter().map(of));

@@ -3,7 +3,7 @@
 
 use std::{path::Path, time::Duration};
 
-use analysis::record::{FAULTS, LEDGER, fault_events, lines};
+use analysis::record::{FAULTS, UNDO_LOG, fault_events, lines};
 use cause::{Cause, need::TORN};
 use config::{CRASHES, Config, Layers, Origin, STORY, Schedule};
 use exit::Failure;
@@ -93,7 +93,7 @@ fn with_script(
     config: &Config,
     mut layers: Layers,
 ) -> Result<Layers, Failure> {
-    let ledger = dir.path().join(LEDGER);
+    let ledger = dir.path().join(UNDO_LOG);
     // The repeated run makes its own audit.
     let mut steps = fault_events(&dir.path().join(FAULTS))?;
     steps.retain(|it| it.origin == history::fault::Origin::Schedule);

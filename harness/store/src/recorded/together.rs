@@ -85,7 +85,7 @@ impl Parts {
             own.meta.workload.clone_from(&workload.name);
             own.meta.expectation.clone_from(&workload.expectation);
             if workload.is_beside {
-                (own.meta.keys, own.sifted) = Default::default();
+                (own.meta.keys, own.windowed_result) = Default::default();
             }
             parts.add(run, &folder(run, workload)?, own)?;
         }

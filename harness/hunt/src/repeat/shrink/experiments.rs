@@ -1,13 +1,13 @@
 //! Tries weaker faults in the smallest run, and says what is left: the cause.
 
-use cause::{Cause, Met, Need, Sighting, distinct};
+use cause::{Cause, Met, Need, Occurrence, distinct};
 use exit::{Exit, Failure};
 use nemesis::{Kind, Line};
 use reports::{FindingEntry, VerdictFile};
 use runner::store::RunDir;
 use store::{
     publish::{pages, rejudge},
-    recorded::causes::Scene,
+    recorded::causes::RunFacts,
 };
 
 use super::{Search, Stop, Until, enough};
@@ -138,15 +138,15 @@ impl Search<'_> {
         whole: &Replay,
         (dir, numbers): (&RunDir, &[usize]),
         known: Option<&Cause>,
-    ) -> Result<(FindingEntry, Sighting), Failure> {
+    ) -> Result<(FindingEntry, Occurrence), Failure> {
         let report = rejudge::run(dir, self.terminal)?.report;
-        let scene = Scene::read(dir.path());
+        let run_facts = RunFacts::read(dir.path());
         let all = VerdictFile::new(&report, 0)
             .findings
             .into_iter()
             .filter(|it| numbers.contains(&it.number));
         let worst = all
-            .map(|it| (scene.sighting(&it), it))
+            .map(|it| (run_facts.occurrence(&it), it))
             .min_by_key(|it| it.0.harm);
         let (mut seen, found) = worst.ok_or_else(|| rejudge::no_finding(&dir.id(), 1, &report))?;
         let diagnosis = &mut seen.diagnosis;

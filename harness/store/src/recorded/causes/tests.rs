@@ -6,7 +6,7 @@ use serde_json::json;
 use super::*;
 
 /// Returns a finding after one fault, which has a kind, a description and a detail in format 1.
-fn seen(found: (&str, &str), [kind, what, detail]: [&str; 3], log: &str) -> Sighting {
+fn seen(found: (&str, &str), [kind, what, detail]: [&str; 3], log: &str) -> Occurrence {
     seen_after(
         found,
         json!({ "kind": kind, "what": what, "detail": detail }),
@@ -14,7 +14,7 @@ fn seen(found: (&str, &str), [kind, what, detail]: [&str; 3], log: &str) -> Sigh
     )
 }
 
-fn seen_after((code, title): (&str, &str), mut fault: serde_json::Value, log: &str) -> Sighting {
+fn seen_after((code, title): (&str, &str), mut fault: serde_json::Value, log: &str) -> Occurrence {
     let dir = tempfile::tempdir().unwrap();
     std::fs::create_dir_all(dir.path().join("nodes/n2")).unwrap();
     let step = json!({ "time": 1, "until": 2, "fault": 0, "step": "inject", "ok": true });
@@ -35,7 +35,7 @@ fn seen_after((code, title): (&str, &str), mut fault: serde_json::Value, log: &s
     let mut found = finding(code, &[], json!([]));
     (found.finding.title, found.finding.until) = (title.to_owned(), Nanos(9));
     found.finding.nodes = vec!["n1".to_owned()];
-    Scene::read(dir.path()).sighting(&found)
+    RunFacts::read(dir.path()).occurrence(&found)
 }
 
 #[test]
@@ -160,7 +160,7 @@ fn the_kill_of_an_audit_is_a_suspect_of_what_comes_after_it() {
     let suspects = |until| {
         let mut found = finding("lost-element", &[0, 2], json!([]));
         found.finding.until = Nanos(until);
-        let seen = Scene::read(dir.path()).sighting(&found);
+        let seen = RunFacts::read(dir.path()).occurrence(&found);
         assert_eq!(seen.had, seen.cause().needs);
         Vec::from_iter(seen.had.iter().map(|it| it.fault))
     };
