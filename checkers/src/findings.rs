@@ -147,7 +147,7 @@ impl<'a> Findings<'a> {
             minimal: told.minimal,
             confidence: told.confidence.to_owned(),
             shown_by: extra.shown_by.map(|at| history.row(at).invoked),
-            shown_at: extra.shown_by.map_or(until, |at| last_event(&at).1),
+            shown_at: extra.shown_by.map_or(Nanos(0), |at| last_event(&at).1),
             detail: extra.detail,
             nodes: Vec::from_iter(extra.node.map(str::to_owned)),
             ..Finding::new(code)

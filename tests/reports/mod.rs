@@ -64,11 +64,11 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
         assert!(nodes.contains(part), "{part:?} is not in\n{nodes}");
     }
     let time = page.section("time");
-    for part in [
-        "Clock measurements",
-        "during the fault",
-        "Reads and writes on each side of a partition",
-    ] {
+    assert!(
+        page.section("consistency")
+            .contains("The service of each node")
+    );
+    for part in ["Clock measurements", "during the fault"] {
         assert!(time.contains(part), "{part:?} is not in\n{time}");
     }
     let bug =

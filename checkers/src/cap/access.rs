@@ -139,7 +139,8 @@ impl AccessMeter {
         if call.is_answered {
             self.answered_again.get_or_insert(call.end);
         }
-        self.answered_again.is_some()
+        // A call that began earlier may still be open.
+        self.answered_again.is_some() && self.asked_again <= Some(Nanos(self.until.0 + TOLERANCE))
     }
 
     /// Returns the recovery from a fault that was healed at this time. `is_disturbed` says whether another fault came before a time.

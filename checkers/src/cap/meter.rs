@@ -35,6 +35,8 @@ pub struct Meter<'a> {
     normal: [(Vec<Count>, Sample<200_000>); 2],
     step: Nanos,
     nodes: Vec<NodeService>,
+    /// For reads and for writes, each node and each step: the latest beginning of a call that was answered in it.
+    newest_answered: [Vec<Vec<Nanos>>; 2],
 }
 
 struct Window<'a> {
@@ -93,6 +95,7 @@ impl<'a> Meter<'a> {
             recovering: Use::BOTH.map(|_| vec![Vec::new(); names.len()]),
             faulty: faulty(faults),
             normal: Use::BOTH.map(|_| (vec![Count::default(); names.len()], Sample::default())),
+            newest_answered: Use::BOTH.map(|_| vec![vec![Nanos(0); STEPS as usize]; names.len()]),
             step: Nanos(end.0 / STEPS + 1),
             nodes: Vec::from_iter(names.into_iter().map(|name| NodeService {
                 name,
@@ -159,10 +162,14 @@ impl<'a> Meter<'a> {
         let step = |time: Nanos| (time.0 / self.step.0).min(STEPS - 1) as usize;
         let steps = &mut self.nodes[call.node].steps[of];
         steps[step(call.end)].add(call.is_answered);
-        let waited = steps[..step(call.end)]
-            .iter_mut()
-            .skip(step(call.start) + 1);
-        waited.for_each(|it| it.add(false));
+        let newest = &mut self.newest_answered[of][call.node];
+        let waited = step(call.start) + 1..step(call.end);
+        for at in waited.take_while(|at| newest[*at] <= call.start) {
+            steps[at].add(false);
+        }
+        if call.is_answered {
+            newest[step(call.end)] = newest[step(call.end)].max(call.start);
+        }
     }
 
     /// Begins to measure the recovery from the faults that have ended before `now`.

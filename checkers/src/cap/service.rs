@@ -52,7 +52,7 @@ pub struct NodeService {
     /// The name of the node.
     pub name: String,
     /// The reads and the writes of each step of time. A call counts in the step in which it ended, and as unanswered in each step
-    /// through which it waited.
+    /// through which it waited, until the node has answered a later call.
     pub steps: [Vec<Count>; 2],
 }
 

@@ -290,6 +290,29 @@ fn a_recovery_amid_other_faults_is_measured_but_not_charged_to_the_partition() {
 }
 
 #[test]
+fn calls_that_still_wait_show_that_a_node_was_asked_but_not_that_it_is_down() {
+    let history = history(|node, at, _| match (node, at) {
+        (1, 2000..12_000) => Ignore,
+        _ => Answer,
+    });
+    let service = Meter::measure(&classified(&history), &[usual()], &[]);
+    let step = |at| service.nodes[0].steps[0][(ms(at).0 / service.step.0) as usize];
+    assert!(step(11_500).asked > 40 && step(11_500).answered == 0);
+    assert!((12_100..12_900).all(|at| step(at).asked <= 2));
+
+    // The first call that ends after the healing has begun two seconds later.
+    let history = self::history(|node, at, _| match (node, at) {
+        (1, 9000..12_000) => Ignore,
+        _ => Answer,
+    });
+    let (time, disturbed) = (ms(2007), false);
+    assert_eq!(
+        sides(&history, &[usual()])[0].reads.recovery,
+        Recovery::After { time, disturbed }
+    );
+}
+
+#[test]
 fn partitions_are_grouped_by_shape() {
     let faults = [
         cut(1, "n1|n2 n3", 1000, Some(3000)),

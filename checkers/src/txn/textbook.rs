@@ -95,6 +95,7 @@ fn g0_dirty_write_is_reported_with_all_details() {
         from: found.finding.from,
         until: found.finding.until,
         order: found.finding.order.clone(),
+        named: vec![history::Index(0), history::Index(1), history::Index(4)],
         ..Finding::new("G0")
     };
     assert_eq!(found.finding, expected);

@@ -226,7 +226,8 @@ mod tests {
             let hanging = made.iter().filter(|it| it.1 % 2 == 1 && it.2 == is_read);
             let times = Vec::from_iter(hanging.map(|it| it.0).chain([10_000]));
             let longest = times.windows(2).map(|it| it[1] - it[0]).max();
-            assert_eq!(longest, Some(500), "{times:?}");
+            // One of the node's own clients may become free just then, and wait for its turn.
+            assert!(matches!(longest, Some(500..600)), "{times:?}");
         }
         assert!(made.iter().all(|it| it.1 % 2 == 1 || it.1 < 4 || it.0 == 0));
         let slow = calls(Duration::from_secs(100));

@@ -48,7 +48,7 @@ impl Status {
         }
     }
 
-    pub(super) fn class(self) -> &'static str {
+    pub(super) fn css_class(self) -> &'static str {
         match self {
             Self::New | Self::Expired | Self::TooOften => "fail",
             Self::Doubtful | Self::Outdated | Self::Unseen => "unknown",
@@ -140,10 +140,10 @@ impl<'a> Night<'a> {
     }
 
     /// Returns the class that colours its headline.
-    pub(super) fn class(&self) -> &'static str {
+    pub(super) fn css_class(&self) -> &'static str {
         match self.outcome() {
             Some(Outcome::Known) => "pass",
-            outcome => outcome.map_or("unknown", Outcome::class),
+            outcome => outcome.map_or("unknown", Outcome::css_class),
         }
     }
 

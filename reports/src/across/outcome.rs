@@ -43,12 +43,12 @@ impl Outcome {
             Self::Interrupted => "interrupted",
             Self::Drift => "outdated baseline",
             Self::Running => "running",
-            Self::Fail | Self::Error | Self::Unknown | Self::Known | Self::Pass => self.class(),
+            Self::Fail | Self::Error | Self::Unknown | Self::Known | Self::Pass => self.css_class(),
         }
     }
 
     /// Returns the class that colours it.
-    pub(crate) fn class(self) -> &'static str {
+    pub(crate) fn css_class(self) -> &'static str {
         match self {
             Self::Fail => "fail",
             Self::Error | Self::Killed => "error",

@@ -206,7 +206,7 @@ impl Page<'_> {
     }
 
     fn classes(&self, cell: &Cell) -> String {
-        let mut classes = cell.outcome.class().to_owned();
+        let mut classes = cell.outcome.css_class().to_owned();
         for (is, class) in [(cell.interrupted, " hollow"), (cell.new, " new")] {
             if is {
                 classes.push_str(class);
