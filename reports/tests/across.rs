@@ -374,3 +374,18 @@ fn the_last_night_leaves_out_earlier_ones_and_a_bug_is_gone_when_its_entry_is_st
         assert_eq!(is_stale, baseline == &accepted && status == Status::Gone);
     }
 }
+
+#[test]
+fn a_bug_has_the_title_of_the_proof_that_its_card_shows() {
+    let mut longer = fail(1, "stale read on key 2");
+    longer.findings[0].calls += 1;
+    let index = Index::new([fail(0, "stale read on key 1"), longer]);
+    let all = Overview::new(
+        index,
+        Vec::new(),
+        &Baseline::default(),
+        night(0).date_naive(),
+    );
+    let last = Night::new(&all, Files::ALL);
+    assert_eq!(last.bugs[0].1.title, "stale read on key 1");
+}

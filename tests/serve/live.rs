@@ -83,7 +83,7 @@ fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
     let shell = Shell::new();
     std::fs::create_dir(shell.path().join("runs")).expect("writable");
     let server = Server::start(&shell);
-    assert!(server.get("/").text().contains("No runs in progress"));
+    assert!(!server.get("/").text().contains("href=\"live/"));
     let run = shell
         .command(&["run", "embedded", "--faults", "partition", "--time", "7s"])
         .stdout(Stdio::null())
@@ -98,7 +98,7 @@ fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
             .nth(1)
             .and_then(|rest| rest.split('"').next());
         id = listed.map(str::to_owned);
-        id.is_some()
+        id.is_some() && page.contains("data-outcome=\"running\"")
     });
     assert!(listed, "the run in progress is listed");
     let id = id.expect("it is listed");
@@ -185,7 +185,8 @@ fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
 
     let index = server.get("/").text();
     assert!(
-        index.contains("No runs in progress") && index.contains(&format!("download/{id}.tar.gz"))
+        !index.contains("data-outcome=\"running\"")
+            && index.contains(&format!("download/{id}.tar.gz"))
     );
     let place = index
         .split("href=\"")

@@ -73,6 +73,8 @@ pub struct Shortest {
     pub path: String,
     /// The number that the finding has in the report of that run, from 1.
     pub number: usize,
+    /// The title of the finding.
+    pub title: String,
     /// The number of calls in the proof.
     pub calls: usize,
     /// Whether the run was deleted.
@@ -186,6 +188,7 @@ fn row(case: &str, runs: &[&Entry], print: &Fingerprint) -> Option<Row> {
             run: shortest.id.clone(),
             path: shortest.path(),
             number: found.number,
+            title: found.title.clone(),
             calls: found.calls,
             gone: shortest.gone,
         },

@@ -19,7 +19,7 @@ pub struct Bug {
     pub id: Fingerprint,
     /// The other ids that it has had.
     pub also: BTreeSet<Fingerprint>,
-    /// Its one title: that of the baseline, or else of the latest hunt, or else of the latest run.
+    /// Its one title: that of the baseline, or else of the latest hunt, or else of the proof that its card shows.
     pub title: String,
     /// What the baseline says about it today.
     pub standing: Standing,
@@ -70,7 +70,7 @@ pub(super) fn of(all: &Overview, baseline: &Baseline, today: NaiveDate) -> Vec<B
     let new = |id: &Fingerprint| Bug {
         id: id.clone(),
         also: BTreeSet::new(),
-        title: String::new(),
+        title: (all.board.find(id)).map_or_else(String::new, |it| it.shortest.title.clone()),
         standing: baseline.standing_on(&all.board, id, today),
         accepted: baseline.find(id).cloned(),
         is_doubtful: false,
@@ -86,7 +86,6 @@ pub(super) fn of(all: &Overview, baseline: &Baseline, today: NaiveDate) -> Vec<B
         for found in &run.findings {
             let id = &found.fingerprint;
             let bug = bugs.entry(id).or_insert_with(|| new(id));
-            bug.title.clone_from(&found.title);
             bug.see(run.started);
         }
     }
