@@ -1,15 +1,17 @@
 //! Assigns violations of consistency to the sides of partitions.
 //!
-//! An anomaly is a relation between calls, so this is a convention. These calls of a proof are blamed, if they were made and answered
+//! An anomaly is a relation between calls, so this is a convention. These calls of a proof are blamed, if they were answered
 //! during a partition:
 //!
-//! - the first such write if a write was lost, or else the proof's last read, or else its last write;
+//! - if data was lost, the first such write, or else the first such read; otherwise the proof's last read, or else its last write;
 //! - each write that a side without a majority has acknowledged, because the other sides could not know it.
 //!
 //! A finding proves one violation and only counts the others. So if a run fails, and no proof blames some side that has served, the history is
 //! checked again without the reads of all other sides and times.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+
+use history::{Nanos, fault::FaultId};
 
 use super::{Cap, Consistency, Use, card::Placed, meter::is_answer};
 use crate::{Call, Check, Classified, Finding, Verdict, catalogue};
@@ -21,6 +23,8 @@ const MOST_CHECKS: usize = 8;
 pub(super) struct Blame<'a> {
     cap: &'a Cap<'a>,
     calls: &'a Classified<'a>,
+    /// The time at which the injection of each fault began.
+    began: BTreeMap<FaultId, Nanos>,
     findings: Vec<Finding>,
     /// Whether the whole history has passed.
     is_clear: bool,
@@ -55,6 +59,7 @@ impl<'a> Blame<'a> {
             calls,
             is_clear: take_findings(cap.judged.iter().copied(), &mut findings),
             are_writes_clear: false,
+            began: cap.faults.iter().map(|it| (it.id, it.began)).collect(),
             findings,
             checks: 0,
         }
@@ -111,12 +116,13 @@ impl<'a> Blame<'a> {
 
     fn is_blamed(&self, finding: &Finding, proof: &[Call<'_>], side: Placed<'_>, of: Use) -> bool {
         let all = |of: Use| proof.iter().filter(move |it| use_of(it) == of);
-        let writes = || all(Use::Write).filter(|it| is_answered_during(side, it));
-        let lost = writes().filter(|_| catalogue::is_loss(&finding.code));
-        let accused = (lost.min_by_key(|it| it.invoked))
+        let during = |of: Use| all(of).filter(|it| self.is_answered_during(side, it));
+        let first = |of: Use| during(of).min_by_key(|it| it.invoked);
+        let lost = first(Use::Write).or_else(|| first(Use::Read));
+        let accused = (lost.filter(|_| catalogue::is_loss(&finding.code)))
             .or_else(|| all(Use::Read).max_by_key(|it| it.invoked))
             .or_else(|| all(Use::Write).max_by_key(|it| it.invoked));
-        let unshared = writes().filter(|_| side.1.role.is_cut_off());
+        let unshared = during(Use::Write).filter(|_| side.1.role.is_cut_off());
         (accused.into_iter().chain(unshared))
             .any(|call| use_of(call) == of && self.has_answered(side, call))
     }
@@ -124,11 +130,12 @@ impl<'a> Blame<'a> {
     /// Returns whether a side has answered a call during its partition.
     fn has_answered(&self, side: Placed<'_>, call: &Call<'_>) -> bool {
         let node = self.calls.table.node_name(call);
-        is_answered_during(side, call) && side.1.nodes.iter().any(|it| it == node)
+        self.is_answered_during(side, call) && side.1.nodes.iter().any(|it| it == node)
     }
-}
 
-fn is_answered_during((impact, _): Placed<'_>, call: &Call<'_>) -> bool {
-    let ends_in_time = call.end.is_some_and(|end| end <= impact.until);
-    call.start >= impact.from && ends_in_time && is_answer(call.outcome)
+    /// The links are cut at some moment of the injection, so that counts too.
+    fn is_answered_during(&self, (impact, _): Placed<'_>, call: &Call<'_>) -> bool {
+        let is_within = |end| end >= self.began[&impact.fault] && end <= impact.until;
+        call.end.is_some_and(is_within) && is_answer(call.outcome)
+    }
 }

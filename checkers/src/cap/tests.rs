@@ -313,6 +313,42 @@ fn calls_that_still_wait_show_that_a_node_was_asked_but_not_that_it_is_down() {
 }
 
 #[test]
+fn a_loss_belongs_to_the_side_that_wrote_or_showed_the_data_even_during_the_injection() {
+    let history = history(|_, _, _| Answer);
+    let faults = [FaultSpan {
+        began: ms(1900),
+        ..usual()
+    }];
+    let calls = classified(&history);
+    let at = |time| calls.since(ms(time)).next().unwrap().invoked;
+    for (had, expected) in [
+        (1935, [false, true]),
+        (1905, [true, false]),
+        (1835, [false, false]),
+    ] {
+        let lost = crate::Finding {
+            witness: vec![at(had), at(15_015)],
+            ..crate::Finding::new("lost-write")
+        };
+        let check = Check {
+            verdict: Verdict::Fail(vec![lost]),
+            ..check(&history).remove(0)
+        };
+        let cap = Cap {
+            faults: &faults,
+            service: &Meter::measure(&calls, &faults, &[]),
+            judged: vec![&check],
+            check_part: None,
+            final_reads: None,
+        };
+        let minority = &cap.card(&calls).unwrap().shapes[0].sides[1];
+        let blamed =
+            [&minority.reads, &minority.writes].map(|it| it.gave_up == Choice::Consistency);
+        assert_eq!(blamed, expected, "{had}");
+    }
+}
+
+#[test]
 fn partitions_are_grouped_by_shape() {
     let faults = [
         cut(1, "n1|n2 n3", 1000, Some(3000)),
