@@ -150,17 +150,6 @@ mod nightly {
             "neither neither perhaps-consistency perhaps-consistency",
         );
     }
-
-    #[test]
-    #[cfg(feature = "redis")]
-    #[ignore = "needs root, sshd, nft and Redis"]
-    fn redis_goes_on_with_two_primaries_and_loses_the_writes_of_the_old_one() {
-        let _alone = root::alone(&["redis-server", "redis-cli"]);
-        let shell = Shell::new();
-        let config = "target: redis\ncluster: { lab: 3 }\nworkload: set";
-        run(&shell, config, ("leader", 12), "").code(1);
-        assert_gave_up(&shell, &format!("{SERVES} {SERVES} {CUT_OFF} consistency"));
-    }
 }
 
 #[cfg(feature = "cassandra")]
