@@ -167,3 +167,12 @@ pub(crate) fn cassandra_at(consistency: &str) {
         _ => assert_gave_up(&shell, CP),
     }
 }
+
+/// The old primary goes on taking writes, and loses them when it becomes a replica of the new one.
+#[cfg(feature = "redis")]
+pub(crate) fn redis_with_replicas() {
+    let shell = Shell::new();
+    let config = "target: redis\ncluster: { lab: 3 }";
+    run(&shell, config, ("leader", 10), "--workload set").code(1);
+    assert_gave_up(&shell, &format!("{SERVES} {SERVES} consistency consistency"));
+}

@@ -1,6 +1,6 @@
 //! The checker `availability`: at least a required share of all calls succeeded. It runs only if the user names that share.
 //!
-//! A compare-and-set that found another value was served, so it counts as a success. The checker is sound and complete, and takes
+//! A failed comparison, an empty queue and a lock that is held are answers, so they count as successes. The checker is sound and complete, and takes
 //! O(n) time. It is modelled on the option `--availability` of Kyle Kingsbury's Maelstrom.
 
 use history::{Status, Table};
@@ -41,11 +41,11 @@ impl TableChecker for Available {
 }
 
 impl Available {
-    /// Returns whether a call with this outcome counts as a success.
+    /// Returns whether the system has answered, with a result or with a "no" that follows from its data.
     pub fn is_served(outcome: Status<'_>) -> bool {
         match outcome {
             Status::Ok => true,
-            Status::Fail(why) => why.is_mismatch(),
+            Status::Fail(why) => why.is_mismatch() || matches!(why.class(), "empty" | "held"),
             Status::Info(_) => false,
         }
     }
@@ -123,5 +123,7 @@ mod tests {
         assert_eq!(judged(1.0, &outcomes[..2]), "pass");
         assert_eq!(judged(1.0, &outcomes[..3]), "fail");
         assert_eq!(judged(1.0, &[]), "pass");
+        let refusals = ["empty", "held"].map(|class| Outcome::Fail(Reason::new(class)));
+        assert_eq!(judged(1.0, &refusals), "pass");
     }
 }

@@ -176,7 +176,7 @@ impl TableChecker for Intact<'_> {
             let key = span.call.key().cloned();
             let on = span
                 .node
-                .map(|_| format!(" on {}", history.node_name(span)));
+                .map(|_| format!(" on {}", history.receiver_name(span)));
             Some(Finding {
                 title: format!("{}{}", kind.title, on_key(key.as_ref())),
                 property: "intact".to_owned(),

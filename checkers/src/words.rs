@@ -41,7 +41,7 @@ impl<O: Codec> Words<'_, O> {
 }
 
 fn on(table: &dyn Table, at: usize) -> String {
-    let node = table.row(at).node;
+    let node = table.row(at).receiver;
     node.map_or(String::new(), |id| {
         format!(" on {}", table.nodes().name(id))
     })
@@ -55,7 +55,7 @@ pub(crate) fn call(table: &dyn Table, at: usize) -> String {
     match (span.outcome, span.end) {
         (Status::Ok, Some(end)) if span.node.is_some() => format!(
             "{} acknowledged {what} to process {process} at {end}.",
-            table.node_name(&span)
+            table.receiver_name(&span)
         ),
         (Status::Ok, Some(end)) => {
             format!("The {what} of process {process} was acknowledged at {end}.")
@@ -80,7 +80,7 @@ pub(crate) fn place(table: &dyn Table, at: usize) -> String {
         Some(_) => format!(
             "process {} ({}, {when})",
             span.process.0,
-            table.node_name(&span)
+            table.receiver_name(&span)
         ),
         None => format!("process {} ({when})", span.process.0),
     }

@@ -48,7 +48,7 @@ impl OpRow {
         Self {
             index: span.invoked.0,
             process: span.process.0,
-            node: inert(history.node_name(span), VALUE),
+            node: inert(history.receiver_name(span), VALUE),
             text: inert(&history.stand_ins().as_edn(&text), VALUE),
             steps: Vec::new(),
             outcome: OutcomeKind::of(span.outcome),

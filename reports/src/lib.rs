@@ -46,7 +46,6 @@ mod packed;
 mod picture;
 pub mod promises;
 mod property;
-mod receivers;
 mod report;
 mod ribbon;
 mod series;

@@ -132,7 +132,7 @@ impl Overview {
         let period = self.periods.at(span.start);
         let nodes = &mut self.periods.counts[period];
         let node = span
-            .node
+            .receiver
             .map_or(0, |id| usize::from(id.0))
             .min(nodes.len() - 1);
         nodes[node].add(outcome);

@@ -228,7 +228,7 @@ impl Columns {
             start.saturating_sub(self.last.1),
             length,
             u64::from(span.process.0),
-            span.node.map_or(0, |n| u64::from(n.0) + 1),
+            span.receiver.map_or(0, |n| u64::from(n.0) + 1),
             (f - 1) * 3 + kind,
             key.map_or(0, |k| self.keys.number(&k, MAX_KEYS)),
             reason.map_or(0, |r| self.reasons.number(&r, MAX_REASONS)),

@@ -312,7 +312,7 @@ impl Counting {
             Status::Fail(reason) | Status::Info(reason) => self.error(span, kind, reason),
         }
         if let Some((counts, silence)) = span
-            .node
+            .receiver
             .and_then(|id| self.by_node.get_mut(usize::from(id.0)))
         {
             counts.add(kind);
@@ -341,7 +341,7 @@ impl Counting {
     fn error(&mut self, span: &Row<'_>, outcome: OutcomeKind, reason: &Reason) {
         let example = || Example {
             at: span.start,
-            node: inert(span.node.map_or("?", |id| self.nodes.name(id)), VALUE),
+            node: inert(span.receiver.map_or("?", |id| self.nodes.name(id)), VALUE),
             index: span.invoked.0,
             detail: inert(reason.detail(), VALUE),
         };

@@ -40,7 +40,7 @@ fn a_program_says_which_node_got_a_call() {
     let shown = shell.schism(&["show", "latest/op/0", "--json"]);
     let shown: Value = serde_json::from_str(&shown.out).expect("JSON");
     assert_eq!(shown["op"]["node"], "n3");
-    let finding =
-        std::fs::read_to_string(shell.path().join("runs/latest/verdict.json")).expect("a verdict");
-    assert!(finding.contains("went to n3"), "{finding}");
+    let finding = shell.schism(&["show", "latest/1"]).out;
+    let named = |node| finding.split([' ', '(', ',']).any(|word| word == node);
+    assert!(named("n3") && !named("n1") && !named("n2"), "{finding}");
 }

@@ -73,6 +73,7 @@ fn calls(events: &[Value]) -> Vec<Call> {
             });
         } else {
             let call = &mut all[open[&process]];
+            call.node = text(&event["node"]);
             call.error = text(event["error"].get(0).unwrap_or(&event["error"]));
             (call.outcome, call.result, call.end) =
                 (text(&event["type"]), event["value"].clone(), Some(time));

@@ -44,6 +44,13 @@ fn the_promise_for_a_compose_file_is_that_of_its_running_servers() {
 
 #[test]
 #[ignore = "needs root, sshd, nft and Redis"]
+fn a_primary_that_is_cut_off_gives_up_consistency_and_the_majority_serves() {
+    let _alone = root::alone(&["redis-server", "redis-sentinel"]);
+    crate::cap::redis_with_replicas();
+}
+
+#[test]
+#[ignore = "needs root, sshd, nft and Redis"]
 fn a_killed_server_keeps_flushed_writes_and_loses_unflushed_ones() {
     let _alone = root::alone(&["redis-server", "redis-cli"]);
     let shell = Shell::new();

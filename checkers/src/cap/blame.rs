@@ -13,8 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use history::{Nanos, fault::FaultId};
 
-use super::{Cap, Consistency, Use, card::Placed, meter::is_answer};
-use crate::{Call, Check, Classified, Finding, Verdict, catalogue};
+use super::{Cap, Consistency, Use, card::Placed};
+use crate::{Call, Check, Classified, Finding, Verdict, availability::Available, catalogue};
 
 /// The largest number of times that a history is checked again.
 const MOST_CHECKS: usize = 8;
@@ -30,6 +30,8 @@ pub(super) struct Blame<'a> {
     is_clear: bool,
     /// Whether a part with all writes has.
     are_writes_clear: bool,
+    /// Whether the writes alone have been checked.
+    are_writes_checked: bool,
     checks: usize,
 }
 
@@ -59,6 +61,7 @@ impl<'a> Blame<'a> {
             calls,
             is_clear: take_findings(cap.judged.iter().copied(), &mut findings),
             are_writes_clear: false,
+            are_writes_checked: false,
             began: cap.faults.iter().map(|it| (it.id, it.began)).collect(),
             findings,
             checks: 0,
@@ -90,6 +93,9 @@ impl<'a> Blame<'a> {
         let Some(check_part) = self.cap.check_part else {
             return false;
         };
+        if sides.is_empty() && std::mem::replace(&mut self.are_writes_checked, true) {
+            return false;
+        }
         self.checks += 1;
         // A workload may compare all reads with its first ones.
         let first = self.calls.iter().position(|it| use_of(&it) == Use::Write);
@@ -129,13 +135,13 @@ impl<'a> Blame<'a> {
 
     /// Returns whether a side has answered a call during its partition.
     fn has_answered(&self, side: Placed<'_>, call: &Call<'_>) -> bool {
-        let node = self.calls.table.node_name(call);
+        let node = self.calls.table.receiver_name(call);
         self.is_answered_during(side, call) && side.1.nodes.iter().any(|it| it == node)
     }
 
     /// The links are cut at some moment of the injection, so that counts too.
     fn is_answered_during(&self, (impact, _): Placed<'_>, call: &Call<'_>) -> bool {
         let is_within = |end| end >= self.began[&impact.fault] && end <= impact.until;
-        call.end.is_some_and(is_within) && is_answer(call.outcome)
+        call.end.is_some_and(is_within) && Available::is_served(call.outcome)
     }
 }

@@ -1,25 +1,16 @@
 //! Measures the [`Service`] of a run in one pass over its calls. The memory does not grow with their number.
 
-use history::{Nanos, Nodes, Row, Status, fault::FaultSpan};
+use history::{Nanos, Nodes, Row, fault::FaultSpan};
 
 use super::{
     Count, Impact, NodeService, Recovery, Role, Service, Side, Use,
     access::{AccessMeter, Ended, Sample},
     standings,
 };
-use crate::Classified;
+use crate::{Classified, availability::Available};
 
 /// The number of steps into which the time of a run is divided.
 const STEPS: u64 = 240;
-
-/// Returns whether the system has answered, with a result or with a "no" that follows from its data.
-pub(super) fn is_answer(outcome: Status<'_>) -> bool {
-    match outcome {
-        Status::Ok => true,
-        Status::Fail(reason) => reason.is_mismatch() || matches!(reason.class(), "empty" | "held"),
-        Status::Info(_) => false,
-    }
-}
 
 /// The measurement so far.
 pub struct Meter<'a> {
@@ -126,7 +117,7 @@ impl<'a> Meter<'a> {
 
     /// Counts a call. Calls come in the order of their ends. One that has no end counts as unanswered at its beginning.
     pub fn add(&mut self, row: &Row<'_>, of: Use) {
-        let node = row.node.map(|id| usize::from(id.0));
+        let node = row.receiver.map(|id| usize::from(id.0));
         let Some(node) = node.filter(|it| *it < self.nodes.len()) else {
             return;
         };
@@ -134,7 +125,7 @@ impl<'a> Meter<'a> {
             node,
             start: row.start,
             end: row.end.unwrap_or(row.start),
-            is_answered: is_answer(row.outcome),
+            is_answered: Available::is_served(row.outcome),
         };
         let of = of as usize;
         self.add_to_steps(call, of);

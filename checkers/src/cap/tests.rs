@@ -67,6 +67,7 @@ fn history(mut rule: impl FnMut(u16, u64, Use) -> Does) -> History<Register> {
             outcome,
             process: Process(turn as u32),
             node: Some(NodeId(node)),
+            redirect: None,
             invoked: Index((start * 4096 + turn) as u32),
             completed: Some(Index((end * 4096 + 2048 + turn) as u32)),
             start: ms(start),
@@ -214,6 +215,24 @@ fn stale_reads_of_the_minority_are_found_although_the_proof_of_the_run_is_an_ear
         let minority = [Choice::Consistency, Choice::Availability];
         assert_eq!(choices(&history), [NEITHER, minority], "{earlier}");
     }
+}
+
+#[test]
+fn a_redirected_call_counts_for_the_node_that_got_it() {
+    // The clients of n2 go to n1, which is cut off and gives old answers. Those of n3 are served by their own node.
+    let mut spans = during(|node, _, of| match (node, of) {
+        (2, Use::Read) => AnswerStale,
+        (2, Use::Write) => Refuse,
+        (1, _) => Nothing,
+        _ => Answer,
+    })
+    .into_spans();
+    for span in spans.iter_mut().filter(|it| it.node == Some(NodeId(1))) {
+        span.redirect = Some(NodeId(0));
+    }
+    let history = History::of_spans(Nodes::new(["n1", "n2", "n3"]), spans);
+    let minority = [Choice::Consistency, Choice::Availability];
+    assert_eq!(choices(&history), [NEITHER, minority]);
 }
 
 #[test]
@@ -406,6 +425,23 @@ fn a_promise_fails_on_a_longer_outage_unless_another_fault_explains_it() {
         judged(0, &[cut(1, "n1 n2|n2 n3", 2000, Some(9000))]).word(),
         "unknown"
     );
+}
+
+#[test]
+fn the_promise_for_a_partial_cut_is_kept_while_any_node_serves() {
+    let judged = |history: History<Register>| {
+        let bridge = [cut(1, "n1 n2|n2 n3", 2000, Some(10_000))];
+        let service = Meter::measure(&classified(&history), &bridge, &[]);
+        let (majority, partial) = (None, Some(ms(3000)));
+        Progress { majority, partial }
+            .judge(&bridge, &service)
+            .word()
+    };
+    let one_serves = during(|node, _, _| if node == 2 { Answer } else { Refuse });
+    assert_eq!(judged(one_serves), "pass");
+    let all_wait = |back| during(move |_, at, _| if at < back { Refuse } else { Answer });
+    assert_eq!(judged(all_wait(4900)), "pass");
+    assert_eq!(judged(all_wait(5200)), "fail");
 }
 
 #[test]

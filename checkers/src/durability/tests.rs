@@ -51,6 +51,7 @@ fn judge(calls: &[Call], ending: &Ending<'_>) -> Verdict {
             outcome,
             process: Process(at),
             node: Some(NodeId(node)),
+            redirect: None,
             invoked: Index(2 * at),
             completed: Some(Index(2 * at + 1)),
             start: Nanos(second * SECOND),

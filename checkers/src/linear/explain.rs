@@ -147,7 +147,7 @@ impl Explainer<'_> {
     /// Returns the words that name the node of a call, such as ` on n1`. The text is empty if the node is unknown.
     fn on(&self, span: &Span<Register>) -> String {
         span.node.map_or(String::new(), |_| {
-            format!(" on {}", self.history.node_name(span))
+            format!(" on {}", self.history.receiver_name(span))
         })
     }
 
@@ -167,7 +167,7 @@ impl Explainer<'_> {
         match span.end.filter(|_| !op.is_info()) {
             Some(end) if span.node.is_some() => format!(
                 "{} acknowledged {what} to process {process} at {end}.",
-                self.history.node_name(span)
+                self.history.receiver_name(span)
             ),
             Some(end) => format!("The {what} of process {process} was acknowledged at {end}."),
             None => format!(

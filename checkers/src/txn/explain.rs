@@ -260,7 +260,7 @@ impl Explainer<'_> {
             what.push('…');
         }
         let on = span.node.map_or(String::new(), |_| {
-            format!(" on {}", self.table.history.node_name(span))
+            format!(" on {}", self.table.history.receiver_name(span))
         });
         let until = |end: Option<Nanos>| end.map_or("on".to_owned(), |end| format!("to {end}"));
         let end = match self.table.fate(txn) {

@@ -338,7 +338,7 @@ fn story(history: &History<Register>, calls: &[usize]) -> String {
                 ),
             };
             let on = span.node.map_or(String::new(), |_| {
-                format!(" on {}", history.node_name(span))
+                format!(" on {}", history.receiver_name(span))
             });
             format!("{what}{on} at {}", span.start)
         });

@@ -107,7 +107,7 @@ struct SteadyCalls<O: Operation> {
 impl<O: Operation> SteadyCalls<O> {
     /// Returns 0 for a read, and 1 for a write.
     fn kind(&self, call: &O::Call) -> usize {
-        usize::from(!(self.is_read)(call) || (self.changes)(call))
+        checkers::cap::Use::of((self.is_read)(call), (self.changes)(call)) as usize
     }
 
     fn later(&self, time: Nanos) -> Nanos {

@@ -23,8 +23,10 @@ pub struct Span<O: Operation> {
     pub outcome: Outcome<O::Return>,
     /// The process that made the call.
     pub process: Process,
-    /// The node that the call was sent to, if it is known.
+    /// The node of the client that made the call, if it is known. Checkers go by it: they ask what the clients of each node can see.
     pub node: Option<NodeId>,
+    /// The node that got the call, if that is another than its client's.
+    pub redirect: Option<NodeId>,
     /// The position of the invocation in the record.
     pub invoked: Index,
     /// The position of the completion in the record, if there is one. `invoked` and `completed` define the real-time order: a
@@ -151,10 +153,11 @@ impl<O: Operation> History<O> {
         places.sort_unstable();
         places.into_iter().map(|(index, at)| {
             let span = &self.spans[at as usize];
-            let (time, moment) = match span.completed == Some(index) {
-                false => (span.start, Moment::Invoke(span.call.clone())),
+            let (time, node, moment) = match span.completed == Some(index) {
+                false => (span.start, span.node, Moment::Invoke(span.call.clone())),
                 true => (
                     span.end.expect("a completed call has an end time"),
+                    span.redirect.or(span.node),
                     Moment::Complete(span.outcome.clone()),
                 ),
             };
@@ -162,7 +165,7 @@ impl<O: Operation> History<O> {
                 index,
                 time,
                 process: span.process,
-                node: span.node,
+                node,
                 moment,
             }
         })
@@ -203,9 +206,14 @@ impl<O: Operation> History<O> {
         &self.nodes
     }
 
-    /// Returns the name of the node that a call was sent to, or `?` if the node is not known.
+    /// Returns the name of the node of a call's client, or `?` if the node is not known.
     pub fn node_name(&self, span: &Span<O>) -> &str {
         span.node.map_or("?", |id| self.nodes.name(id))
+    }
+
+    /// Returns the name of the node that got a call, or `?` if the node is not known.
+    pub fn receiver_name(&self, span: &Span<O>) -> &str {
+        (span.redirect.or(span.node)).map_or("?", |id| self.nodes.name(id))
     }
 }
 
@@ -303,6 +311,7 @@ impl<O: Operation> Pairing<O> {
                     outcome: Outcome::Info(self.unseen.clone()),
                     process,
                     node,
+                    redirect: None,
                     invoked: index,
                     completed: None,
                     start: time,
@@ -319,6 +328,7 @@ impl<O: Operation> Pairing<O> {
                 let span = &mut self.spans[at as usize];
                 span.completed = Some(index);
                 span.end = Some(time);
+                span.redirect = node.filter(|_| node != span.node);
                 span.outcome = outcome;
                 Ok(())
             }

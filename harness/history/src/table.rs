@@ -30,8 +30,10 @@ pub struct Row<'a> {
     pub outcome: Status<'a>,
     /// The process that made the call.
     pub process: Process,
-    /// The node that the call was sent to, if it is known.
+    /// The node of the client that made the call, if it is known.
     pub node: Option<NodeId>,
+    /// The node that got the call: that of its client, unless the client was redirected. Measurements and pages go by it.
+    pub receiver: Option<NodeId>,
     /// The position of the invocation in the record.
     pub invoked: Index,
     /// The position of the completion in the record, if there is one.
@@ -99,9 +101,14 @@ impl dyn Table + '_ {
         }
     }
 
-    /// Returns the name of the node that a call was sent to, or `?` if the node is not known.
+    /// Returns the name of the node of a call's client, or `?` if the node is not known.
     pub fn node_name(&self, row: &Row<'_>) -> &str {
         row.node.map_or("?", |id| self.nodes().name(id))
+    }
+
+    /// Returns the name of the node that got a call, or `?` if the node is not known.
+    pub fn receiver_name(&self, row: &Row<'_>) -> &str {
+        row.receiver.map_or("?", |id| self.nodes().name(id))
     }
 
     /// Returns the time of the last event.
@@ -157,6 +164,7 @@ impl<O: Codec> Span<O> {
             outcome: self.outcome.status(),
             process: self.process,
             node: self.node,
+            receiver: self.redirect.or(self.node),
             invoked: self.invoked,
             completed: self.completed,
             start: self.start,

@@ -1,7 +1,7 @@
 //! Lets a client say which node got its call, if that is not its own.
 //!
 //! The end of the call then names that node. Its beginning names the client's own node, and checks go by that: they ask what the
-//! clients of each node can do and see.
+//! clients of each node can do and see. Availability is measured for the node that got the call.
 
 use std::{cell::Cell, sync::Arc};
 

@@ -150,6 +150,7 @@ impl<O: Codec> Watching<O> {
                     outcome: outcome.clone(),
                     process: event.process,
                     node: Some(NodeId((worker % self.nodes) as u16)),
+                    redirect: None,
                     invoked,
                     completed: Some(event.index),
                     start,

@@ -4,7 +4,7 @@ use control::{Administration, Chore, Command, Node};
 
 use crate::{
     Cassandra,
-    system::{HOME, JMX, LOG, OPENED, SPACE},
+    system::{HOME, JAVA, JMX, LOG, SPACE},
 };
 
 /// Runs `nodetool` once for each argument after the server's directory and its port for JMX.
@@ -35,7 +35,7 @@ impl Administration for Cassandra {
                 .chain(steps.iter().map(String::as_str));
             let run = self
                 .java
-                .script(&format!("{OPENED}{NODETOOL}"), &Vec::from_iter(args));
+                .script(&format!("{JAVA}{NODETOOL}"), &Vec::from_iter(args));
             Chore {
                 name: name.to_owned(),
                 run: run.root(),

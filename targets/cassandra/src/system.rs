@@ -42,8 +42,24 @@ const LOGGING: &str = r#"<configuration>
 </configuration>
 "#;
 
-/// Sets `opened` to the options that give Cassandra access to the internals of Java.
-pub(crate) const OPENED: &str = r#"
+/// Puts a Java on `PATH` that the release in `$1` runs on, if the default one does not do and another is installed. Then sets `opened` to the
+/// options that give Cassandra access to the internals of Java.
+pub(crate) const JAVA: &str = r#"
+supported=
+for jar in "$1"/*cassandra*.jar "$1"/*/*cassandra*.jar; do
+  case ${jar##*/} in
+    cassandra-all-4.* | apache-cassandra-4.*) supported=11 ;;
+    cassandra-all-5.* | apache-cassandra-5.*) supported='11|17' ;;
+  esac
+done
+default=$(readlink -f "$(command -v java)")
+for jdk in ${supported:+"${default%/bin/java}" /usr/lib/jvm/*}; do
+  if [ -x "$jdk/bin/java" ] && grep -Eqs "^JAVA_VERSION=\"($supported)[.\"]" "$jdk/release"; then
+    PATH=$jdk/bin:$PATH supported=
+    break
+  fi
+done
+[ -z "$supported" ] || echo "this Cassandra needs Java $supported, which is neither the default nor in /usr/lib/jvm" >&2
 opened=
 for part in java.base/jdk.internal.misc java.base/jdk.internal.ref java.base/jdk.internal.util java.base/jdk.internal.loader \
   java.base/jdk.internal.math java.base/jdk.internal.module java.base/jdk.internal.util.jar java.base/sun.nio.ch java.base/java.io \
@@ -190,7 +206,7 @@ impl System for Cassandra {
 impl Daemons for Cassandra {
     fn daemon(&self, _: &Node) -> Daemon {
         Daemon {
-            argv: self.java.daemon(&format!("{OPENED}{RUN}"), &[HOME, JMX]),
+            argv: self.java.daemon(&format!("{JAVA}{RUN}"), &[HOME, JMX]),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),

@@ -14,6 +14,7 @@ mod connection;
 mod counter;
 mod digest;
 mod errors;
+mod failover;
 mod health;
 mod info;
 mod lines;

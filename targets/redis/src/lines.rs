@@ -10,7 +10,8 @@ use redis::{
 };
 
 use crate::{
-    connection::Access,
+    connection::{Access, Guide},
+    failover::FailoverWatch,
     slots::{Place, Share, slot},
 };
 
@@ -60,13 +61,18 @@ pub(crate) struct Lines {
     open: BTreeMap<Place, MultiplexedConnection>,
     /// The server that got the last request in place of the slot's owner, because the slot is moving there.
     importer: Option<Place>,
+    /// Only if sentinels name the primary.
+    failovers: Option<FailoverWatch>,
 }
 
 impl Lines {
     /// Asks a node which servers are primaries. If there is only one primary, connects to that primary.
     pub(crate) async fn open(access: Arc<Access>, node: Node) -> Result<Self, String> {
         let shares = access.shares(&node).await?;
+        let has_sentinels = access.guide() == Guide::Sentinel;
         let mut lines = Self {
+            failovers: has_sentinels
+                .then(|| FailoverWatch::start(Arc::clone(&access), node.clone())),
             access,
             node,
             open: BTreeMap::new(),
@@ -87,6 +93,10 @@ impl Lines {
         question: Question<'_>,
     ) -> Result<T, Failure> {
         self.importer = None;
+        if let Some(primary) = self.failovers.as_mut().and_then(FailoverWatch::news) {
+            self.open.retain(|place, _| *place == primary);
+            self.shares = vec![Share::all(primary)];
+        }
         self.follow_up(key, question).await
     }
 

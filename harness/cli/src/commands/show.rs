@@ -9,10 +9,7 @@ use exit::{Exit, Failure};
 use output::terminal::Terminal;
 use reports::{VerdictFile, text};
 use runner::store::{RunDir, VERDICT};
-use store::{
-    publish::rejudge,
-    recorded::{receivers, together},
-};
+use store::{publish::rejudge, recorded::together};
 
 /// The part of a run to show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,7 +55,6 @@ pub(crate) fn show(args: &ShowArgs, terminal: &Terminal) -> Result<Exit, Failure
         Part::Op(_, number) => {
             let op = judged.history.op(report, number);
             let mut op = op.map_err(|e| Failure::usage(format!("{run}: {e}")))?;
-            op.name_receivers(report, &receivers::of(&place, op.beside.iter()));
             op.revision = op.completed.and_then(|at| revisions::find(&place, at));
             terminal.print(&match args.json {
                 true => format!(

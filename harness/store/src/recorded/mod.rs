@@ -7,7 +7,6 @@ mod complaints;
 pub mod explained;
 pub mod logs;
 pub(crate) mod proof;
-pub mod receivers;
 pub mod recipe;
 pub mod remains;
 pub mod server_settings;

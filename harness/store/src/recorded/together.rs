@@ -13,8 +13,6 @@ use reports::{
     together::{join, set_apart},
 };
 
-use super::receivers;
-
 /// Returns the folder with the history of a workload.
 pub fn place(run: &Path, meta: &RunMeta, workload: &str) -> Result<PathBuf, Failure> {
     let own = meta.workloads.iter().find(|it| it.name == workload);
@@ -106,9 +104,7 @@ impl Parts {
 
     fn add(&mut self, run: &Path, place: &Path, circumstances: RunRecord) -> Result<(), Failure> {
         let closed = Arc::clone(&circumstances.health.closed);
-        let mut judged = analysis::run(run, place, circumstances)?;
-        judged.report = receivers::told(place, judged.report);
-        self.each.push(judged);
+        self.each.push(analysis::run(run, place, circumstances)?);
         if let Some(own) = closed.get() {
             self.account.get_or_insert_default().add(own);
         }

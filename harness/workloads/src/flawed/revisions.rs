@@ -328,6 +328,7 @@ fn rough_for(ticks: u64, seed: u64, flaw: &'static str) -> History<Mvcc> {
                 outcome,
                 process,
                 node: None,
+                redirect: None,
                 invoked: Index(index),
                 completed: None,
                 start: now,
