@@ -53,5 +53,6 @@ mod shape;
 mod nightly {
     mod adapters;
     mod compose;
+    mod own_test;
     mod regression;
 }

@@ -5,10 +5,11 @@ use std::fs;
 use super::guides;
 
 /// The guides, in the order of a user's tasks.
-const GUIDES: [&str; 12] = [
+const GUIDES: [&str; 13] = [
     "first-hour",
     "how-it-works",
     "adapters",
+    "own-test",
     "places",
     "workloads",
     "faults",
