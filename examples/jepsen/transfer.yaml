@@ -6,7 +6,7 @@ stdio: python3 transfer_client.py
 options:
   isolation: { about: the level of all transactions, default: serializable, values: [serializable, read committed] }
 workloads:
-  transfer:
+  payments:
     keys: 1
     calls:
       transfer: { value: { from: 0..4, step: 1..4, amount: 1..1000 }, weight: 3 }
@@ -17,7 +17,7 @@ launch:
   setup:
     - chown postgres {data} && runuser -u postgres -- /usr/lib/postgresql/*/bin/initdb --auth trust {data}/db
     - echo host all all all trust >>{data}/db/pg_hba.conf
-  command: sh -c 'exec setpriv --reuid postgres --regid postgres --init-groups /usr/lib/postgresql/*/bin/postgres -D {data}/db -h {address} -k ""'
+  command: sh -c 'exec setpriv --reuid postgres --regid postgres --init-groups /usr/lib/postgresql/*/bin/postgres -D {data}/db -h {address} -k "" -c deadlock_timeout=50'
   healthy: pg_isready -h {address}
   bootstrap:
     - psql -h {address} -U postgres -c 'CREATE TABLE accounts (bank int, id int, balance int, version int, PRIMARY KEY (bank, id))'

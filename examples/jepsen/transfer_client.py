@@ -5,13 +5,14 @@ import subprocess
 
 from protocol import Message, serve
 
+# A transfer waits between its reads and its writes, so that others overlap it.
 SQL = {
     "totals": "SELECT json_build_array(coalesce(sum(balance), 0), coalesce(sum(version), 0)) FROM accounts WHERE bank = :bank;",
     "transfer": r"""
         INSERT INTO accounts SELECT :bank, generate_series(0, 4), 0, 0 ON CONFLICT DO NOTHING;
         BEGIN ISOLATION LEVEL :isolation;
         SELECT balance AS payer FROM accounts WHERE bank = :bank AND id = :from \gset
-        SELECT balance AS payee FROM accounts WHERE bank = :bank AND id = (:from + :step) % 5 \gset
+        SELECT balance AS payee, pg_sleep(0.05) FROM accounts WHERE bank = :bank AND id = (:from + :step) % 5 \gset
         UPDATE accounts SET balance = :payer - :amount, version = version + 1 WHERE bank = :bank AND id = :from;
         UPDATE accounts SET balance = :payee + :amount, version = version + 1 WHERE bank = :bank AND id = (:from + :step) % 5;
         COMMIT;""",
@@ -28,4 +29,4 @@ def answer(hello: Message, call: Message) -> Message:
     return {"fail" if ended.stderr.strip().endswith(("40001", "40P01")) else "info": ended.stderr.strip()}
 
 
-serve("transfer", answer)
+serve("payments", answer)
