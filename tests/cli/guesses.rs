@@ -212,11 +212,8 @@ fn parts_of_one_history_are_not_judged_alone() {
     ];
     shell.write("a", &parts[0]);
     shell.write("b", &parts[1]);
-    shell
-        .schism(&["check", "a", "b"])
-        .code(2)
-        .says("--order times");
-    shell.schism(&["check", "."]).code(2).says("--order times");
+    shell.schism(&["check", "a", "b"]).code(0);
+    shell.schism(&["check", "."]).code(0);
     shell.schism(&["check", "a", "b", "--separate"]).code(1);
     check(&parts.concat(), "--order times").code(0);
 }

@@ -12,6 +12,7 @@ mod notations;
 mod options;
 mod ordinary_files;
 mod others;
+mod records;
 mod safe_defaults;
 mod secrets;
 mod ssh_config;

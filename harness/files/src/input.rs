@@ -28,6 +28,13 @@ const STANDARD: &str = "-";
 /// The text of a file: decompressed, in UTF-8, and without a byte order mark.
 pub struct Source(Box<dyn BufRead + Send>);
 
+impl Default for Source {
+    /// Returns an empty text.
+    fn default() -> Self {
+        Self(Box::new(io::empty()))
+    }
+}
+
 impl Read for Source {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         self.0.read(buffer)

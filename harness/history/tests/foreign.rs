@@ -375,7 +375,7 @@ fn invalid_register_ops_are_refused_with_line_and_column() {
         ),
         (
             "{:process 1}",
-            "line 2, column 1: this op has no type; write two ops for each call: one of the type invoke when it begins, and one of the type ok, fail or info when it ends",
+            "line 2, column 1: this op has no type; write two ops for each call: one of the type invoke when it begins, and one of the type ok, fail or info when it ends, as in {:process 0, :type :invoke, :f :write, :value 3}",
         ),
         (
             "7",

@@ -2,6 +2,7 @@
 
 mod counters;
 mod first;
+pub mod folder;
 mod guess;
 mod objects;
 mod registers;
@@ -21,7 +22,7 @@ use history::{
     fault::FaultSpan,
     foreign::{
         self, Assumptions, Caller, Foreign, ForeignError, Format, Imported, Keys, Kind, Nil, Notes,
-        Order, Reader, Start, Unit,
+        Order, Reader, Sniffed, Start, Unit,
     },
     journal::{self, JournalError, Torn},
     ops::{Queue, Set, Snapshot},
@@ -172,12 +173,19 @@ pub fn open(path: &Path) -> Result<Option<Source>, Error> {
     files::open(path).map_err(|e| Error::Asked(format!("cannot read {}: {e}", path.display())))
 }
 
+/// Returns the format and the ops of a file, or of a folder with a file for each client. Returns `None` if the file is empty.
+pub(crate) fn ops_of(path: &Path) -> Result<Option<(Sniffed, Ops)>, Error> {
+    if path.is_dir() {
+        return folder::joined(path).map(Some);
+    }
+    let opened = open(path)?.map(foreign::open).transpose();
+    opened.map_err(|e| complaint(path, e))
+}
+
 /// Opens a file that was not empty before, and returns its ops.
 pub(crate) fn reopen(path: &Path, how: &Reading) -> Result<Ops, Error> {
-    let file = open(path)?;
-    let file = file
+    let (_, ops) = ops_of(path)?
         .ok_or_else(|| Error::Asked("the file became empty while it was being read".to_owned()))?;
-    let (_, ops) = foreign::open(file).map_err(|e| complaint(path, e))?;
     Ok(arranged(ops, how))
 }
 
@@ -273,8 +281,7 @@ pub fn read<O: Codec>(path: &Path, how: &Reading, import: Import<O>) -> Result<R
             told,
         })
     };
-    if let Some(file) = open(path)? {
-        let (sniffed, ops) = foreign::open(file).map_err(|e| complaint(path, e))?;
+    if let Some((sniffed, ops)) = ops_of(path)? {
         let ops = arranged(ops, how);
         if sniffed.format != Format::Journal {
             return imported(ops, sniffed.format, &sniffed.why);
@@ -389,7 +396,13 @@ pub fn fault(path: &Path, error: JournalError) -> Error {
 
 /// Describes where and why another tool's history file is malformed.
 pub fn complaint(path: &Path, error: ForeignError) -> Error {
-    let at = path.display();
+    let part = match &error {
+        ForeignError::Wrong { place, .. } | ForeignError::Malformed { place, .. } => {
+            folder::files(path).into_iter().nth(place.file as usize)
+        }
+        _ => None,
+    };
+    let at = part.as_deref().unwrap_or(path).display();
     match error {
         ForeignError::Wrong { place, reason } => {
             Error::Asked(format!("{at}:{}:{}: {reason}", place.line, place.column))
@@ -504,11 +517,10 @@ pub fn sets(text: Text<'_>, how: &Reading) -> Result<(Imported<Set>, Vec<Note>),
 /// invoked with `[key nil]` and returns `[key elements]`.
 fn has_pairs_as_elements(path: &Path) -> Result<bool, Error> {
     let keyed = Shape::of_head(path)?.keyed();
-    let (Keyed::Yes, Some(file)) = (keyed, open(path)?) else {
+    let (Keyed::Yes, Some((_, ops))) = (keyed, ops_of(path)?) else {
         return Ok(keyed == Keyed::Contradictory);
     };
     // Every answer is a pair, but that is also true of a list of two elements.
-    let (_, ops) = foreign::open(file).map_err(|e| complaint(path, e))?;
     let mut ops = ops.map_while(Result::ok);
     let read = ops.find(|op| op.caller.is_client() && op.f.as_deref() == Some("read"));
     Ok(read.is_some_and(|read| read.value.is_nil() && read.key.is_none()))

@@ -111,10 +111,9 @@ impl Shape {
 
     fn read(path: &Path, goes_on: fn(&Self, bool) -> bool) -> Result<Self, Error> {
         let mut shape = Self::default();
-        let Some(file) = reading::open(path)? else {
+        let Some((sniffed, ops)) = reading::ops_of(path)? else {
             return Ok(shape);
         };
-        let (sniffed, ops) = foreign::open(file).map_err(|e| reading::complaint(path, e))?;
         let mut reads = Vec::new();
         for (count, op) in ops.enumerate() {
             if count >= ENOUGH && count.is_multiple_of(ENOUGH) {

@@ -20,8 +20,8 @@ Examples:
     schism check etcd.log --model cas-register --initial nil --nil value")]
 pub struct CheckArgs {
     /// Runs (id, unique prefix, path, latest, latest-fail, -1, -2 …) or history files: schism's journal, Jepsen's EDN,
-    /// log or JSON, or Plume's text. Compressed files are unpacked; - reads standard input. A folder of Jepsen or Maelstrom
-    /// stands for all runs in it.
+    /// log or JSON, Plume's text, or a record for each call in CSV or JSON. Compressed files are unpacked; - reads standard input.
+    /// A folder of Jepsen or Maelstrom stands for all runs in it, and a folder with a file for each client for one history.
     #[arg(
         required_unless_present_any = ["model", "workload"],
         allow_negative_numbers = true
@@ -253,7 +253,7 @@ pub enum ExportTo {
 /// The arguments of `schism import`.
 #[derive(Debug, Args)]
 pub struct ImportArgs {
-    /// A history file: Jepsen's EDN, log or JSON.
+    /// A history file in any format, or a folder with a file for each client.
     pub file: String,
     /// File to write. Default: standard output.
     #[arg(long, short, value_name = "FILE")]

@@ -18,7 +18,7 @@ use serde::Serialize;
 use serde_json::Value;
 use store::publish::{baseline, rejudge, rejudge::no_finding};
 
-use crate::commands::{certificate, folder, folder::Checked, minimal, several};
+use crate::commands::{certificate, folder, folder::Checked, minimal, several, several::parts};
 
 /// Checks the given runs and files.
 pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failure> {
@@ -45,10 +45,12 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
         Some("auto") => None,
         Some(model) => Some(analysis::of_model(model)?),
     };
-    if !args.separate {
-        several::refuse_parts(&args.what)?;
-    }
-    if let Some(all) = several::listed(&args.what)? {
+    let joined = match args.separate {
+        true => None,
+        false => parts::folder_of(&args.what)?,
+    };
+    let what = joined.map_or_else(|| args.what.clone(), |folder| vec![folder]);
+    if let Some(all) = several::listed(&what)? {
         let alone = [
             ("--finding", args.finding.is_some()),
             ("--html", args.html.is_some()),
@@ -62,7 +64,7 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
         }
         return several::check(&all, args, told, terminal);
     }
-    let one = &args.what[0];
+    let one = &what[0];
     let path = Path::new(one);
     if let Some(found) = &args.verify {
         let subject = match told {
@@ -190,7 +192,15 @@ pub(super) fn judge(
     terminal: &Terminal,
 ) -> Result<Checked, Failure> {
     let path = Path::new(what);
-    if files::is_there(path) {
+    let is_folder = parts::is_folder(path);
+    if is_folder && args.separate {
+        let why = "--separate needs the names of the files, and not their folder";
+        return Err(Failure::usage(why));
+    }
+    if is_folder {
+        parts::refuse_unrelated(path, &args.reading.told())?;
+    }
+    if is_folder || files::is_there(path) {
         return file(path, args, told, false, Origin::default()).map(Checked::from);
     }
     let dir = terminal.store()?.resolve(what)?;

@@ -17,7 +17,7 @@ use output::terminal::Terminal;
 use reports::RunMeta;
 use store::recorded::together;
 
-use crate::commands::check;
+use crate::commands::{check, several::parts};
 
 /// Runs `schism export`: reads the history from a file or from a stored run, and writes it in the requested format.
 pub(crate) fn export(args: &ExportArgs, terminal: &Terminal) -> Result<Exit, Failure> {
@@ -28,7 +28,7 @@ pub(crate) fn export(args: &ExportArgs, terminal: &Terminal) -> Result<Exit, Fai
         .map(analysis::named)
         .transpose()?;
     let path = Path::new(&args.what);
-    let source = if files::is_there(path) {
+    let source = if files::is_there(path) || parts::is_folder(path) {
         file(path, told, &args.reading, terminal)?
     } else {
         let dir = terminal.store()?.resolve(&args.what)?;
@@ -67,6 +67,7 @@ pub(super) fn file(
     reading: &ReadingArgs,
     terminal: &Terminal,
 ) -> Result<Source, Failure> {
+    parts::refuse_unrelated(path, &reading.told())?;
     let subject = match told {
         Some(subject) => subject,
         None => {

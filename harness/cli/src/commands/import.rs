@@ -7,7 +7,7 @@ use args::ImportArgs;
 use exit::{Exit, Failure};
 use output::terminal::Terminal;
 
-use super::export;
+use super::{export, several::parts};
 
 /// Writes the journal.
 pub(crate) fn import(args: &ImportArgs, terminal: &Terminal) -> Result<Exit, Failure> {
@@ -21,7 +21,7 @@ pub(crate) fn import(args: &ImportArgs, terminal: &Terminal) -> Result<Exit, Fai
             history.path.display()
         )));
     }
-    if path.is_dir() {
+    if path.is_dir() && !parts::is_folder(path) {
         return Err(Failure::usage(format!(
             "{} is a directory; to convert a run's history, use `schism export`",
             args.file

@@ -1,6 +1,6 @@
 //! `schism check` with several histories, or with a whole store of Jepsen: prints a line for each history.
 
-mod parts;
+pub(super) mod parts;
 
 use std::{collections::BTreeSet, fs, path::Path};
 
@@ -15,7 +15,6 @@ use rayon::prelude::*;
 use reports::escape::inert;
 use serde_json::{Value, json};
 
-pub(super) use self::parts::refuse_parts;
 use crate::commands::{check, check::Noted, folder, folder::Checked};
 
 /// The word for a run of Jepsen that made no calls. Such a run does not count for the exit code.

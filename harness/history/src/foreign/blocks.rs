@@ -241,6 +241,7 @@ fn length(text: &[u8]) -> Place {
     let lines: u64 = text.chunks(255).map(|part| u64::from(feeds(part))).sum();
     let feed = text.iter().rposition(|byte| *byte == b'\n');
     Place {
+        file: 0,
         line: lines,
         column: feed.map_or(text.len(), |feed| text.len() - feed - 1) as u64,
     }
@@ -250,6 +251,7 @@ impl Place {
     /// Returns this place, advanced by `length` lines and columns.
     fn then(self, length: Self) -> Self {
         Self {
+            file: self.file,
             line: self.line + length.line,
             column: match length.line {
                 0 => self.column + length.column,

@@ -119,7 +119,7 @@ impl Clock {
 }
 
 /// Returns the whole part and the [fraction](Foreign::fraction) of a time. It is a number, a number in a string, or a date as in
-/// RFC 3339, which becomes nanoseconds since 1970.
+/// RFC 3339, which becomes nanoseconds since 1970. A date without a zone is taken as UTC.
 pub(super) fn time(datum: &Datum) -> (Option<i64>, u32) {
     match datum {
         Datum::Float(x) if x.is_finite() && *x >= 0.0 => {
@@ -128,7 +128,8 @@ pub(super) fn time(datum: &Datum) -> (Option<i64>, u32) {
         }
         Datum::Text(text) => {
             let date = || {
-                chrono::DateTime::parse_from_rfc3339(text)
+                let date = text.parse::<chrono::DateTime<chrono::FixedOffset>>();
+                date.or_else(|_| format!("{text}Z").parse())
                     .ok()?
                     .timestamp_nanos_opt()
             };

@@ -51,14 +51,14 @@ impl Assumptions {
     ///
     /// For EDN and JSON, the assumptions follow Knossos's examples: registers start at 0, and a read of nil has an unknown result.
     /// A register that really started empty passes, too, because its reads of nil are not checked. In Jepsen's logs, in Plume's
-    /// format and in schism's journal, nil means that the register held nothing.
+    /// format, in records and in schism's journal, nil means that the register held nothing.
     pub fn of(format: Format) -> Self {
         match format {
             Format::Edn | Format::Json => Self {
                 initial: Some(0),
                 nil: Nil::Unknown,
             },
-            Format::Journal | Format::Log | Format::Plume => Self {
+            Format::Journal | Format::Log | Format::Plume | Format::Records => Self {
                 initial: None,
                 nil: Nil::Absent,
             },
@@ -202,6 +202,15 @@ pub(super) fn wrong(reason: String) -> ForeignError {
 }
 
 impl ForeignError {
+    /// Returns the same error for the file with this number among [joined](super::join) ones.
+    #[must_use]
+    pub fn in_file(mut self, file: u32) -> Self {
+        if let Self::Wrong { place, .. } | Self::Malformed { place, .. } = &mut self {
+            place.file = file;
+        }
+        self
+    }
+
     /// Returns the same error with this place.
     pub(super) fn at(mut self, at: Place) -> Self {
         if let Self::Wrong { place, .. } | Self::Malformed { place, .. } = &mut self {

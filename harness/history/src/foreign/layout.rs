@@ -3,7 +3,9 @@
 
 use std::{collections::BTreeSet, iter, sync::Arc};
 
-use super::{Caller, Clock, Field, Foreign, Kind, reader::Notation, repair::Repair, short};
+use super::{
+    Caller, Clock, Field, Foreign, Kind, reader::Notation, records::Records, repair::Repair, short,
+};
 use crate::{Datum, edn};
 
 /// The largest number of ops to look at.
@@ -11,23 +13,23 @@ const ENOUGH: usize = 1000;
 /// The number of ops that show the unit of the times.
 const TIMED: usize = 64;
 /// Other names of the key, in lowercase and without punctuation.
-const KEYS: &[&str] = &[
-    "k", "key", "keyid", "keyname", "obj", "object", "reg", "register", "resource", "var",
+pub(super) const KEYS: &[&str] = &[
+    "key", "k", "keyid", "keyname", "obj", "object", "reg", "register", "resource", "var",
     "variable",
 ];
 /// Other names of the process.
-const PROCESSES: &[&str] = &[
+pub(super) const PROCESSES: &[&str] = &[
     "client",
     "clientid",
-    "pid",
-    "proc",
     "process",
     "processid",
+    "proc",
     "session",
     "thread",
     "threadid",
     "worker",
     "workerid",
+    "pid",
 ];
 /// Parts of the names of fields that say when, where or how a call was made. Such a field is not the key.
 const CIRCUMSTANCES: &[&str] = &[
@@ -66,6 +68,8 @@ pub(super) struct Layout {
     pub(super) repair: Option<Repair>,
     /// What the first ops show of the times.
     pub(super) clock: Clock,
+    /// Further notes for the user.
+    pub(super) notes: Vec<String>,
 }
 
 impl Layout {
@@ -108,6 +112,22 @@ impl Layout {
             ops.retain(invokes);
         }
         layout.find_key(&ops);
+        layout
+    }
+
+    /// Returns the layout of records.
+    pub(super) fn of_records(records: &Records) -> Self {
+        let ops = records.ops.iter();
+        let mut layout = Self {
+            clock: Clock::of(ops.clone().take(TIMED).map(|(op, _)| op.clone())),
+            notes: records.remarks.clone(),
+            ..Self::default()
+        };
+        if let Some(unit) = records.unit {
+            (layout.clock.unit, layout.clock.others) = (unit, Vec::new());
+        }
+        let calls = ops.filter(|(op, _)| op.kind == Kind::Invoke).take(ENOUGH);
+        layout.find_key(&Vec::from_iter(calls.cloned()));
         layout
     }
 
@@ -172,7 +192,12 @@ impl Layout {
             )
         });
         let repaired = self.repair.map(|repair| repair.remark().to_owned());
-        renamed.chain(ignored).chain(repaired).collect()
+        let notes = self.notes.iter().cloned();
+        notes
+            .chain(renamed)
+            .chain(ignored)
+            .chain(repaired)
+            .collect()
     }
 }
 

@@ -1,4 +1,5 @@
-//! Imports histories that other programs wrote: Jepsen's EDN and `history.txt`, elle-cli's JSON, Porcupine's logs, Plume's text.
+//! Imports histories that other programs wrote: Jepsen's EDN and `history.txt`, elle-cli's JSON, Porcupine's logs, Plume's text, and
+//! records of calls in JSON or CSV.
 //! A history consists of *ops*. Each op says that a call began, or how it ended.
 //!
 //! [`sniff`] detects the format of a text, and gives the reason for its choice. A [`Reader`] reads the text as [`Foreign`] ops, one
@@ -19,7 +20,7 @@
 //! Memory: a reader holds one op and a buffer of [`BUFFER`] bytes. The buffer grows for a longer op, but never beyond about twice
 //! [`LONGEST`]. [`read_registers`] and [`read_transactions`] also hold several blocks for each CPU core. A block consists of
 //! about 256 KiB of text and the ops parsed from that text. A text without invocations, or with overlapping calls and no processes,
-//! is held whole. So is a text that is sorted by time.
+//! is held whole. So is a text that is sorted by time, as records and joined files are.
 
 mod answers;
 mod blocks;
@@ -30,8 +31,10 @@ mod json;
 mod layout;
 mod log;
 mod nemesis;
+mod parts;
 mod plume;
 mod reader;
+mod records;
 mod register;
 mod repair;
 mod scan;
@@ -45,7 +48,7 @@ use std::{io, sync::Arc};
 pub use clock::{Clock, Unit};
 pub(crate) use convert::UNKEYED;
 pub use convert::{Assumptions, Imported, Keys, Nil, Notes, history, history_with_wrong_answers};
-pub use reader::{BUFFER, LONGEST, Reader, open};
+pub use reader::{BUFFER, LONGEST, Reader, join, open, open_part};
 pub use register::{read_registers, registers};
 pub use sniff::{Sniffed, sniff};
 pub use sorting::Order;
@@ -71,6 +74,8 @@ pub enum Format {
     /// `w KEY VALUE`, `r KEY VALUE`, `-----` between transactions, `=====` between sessions. Each transaction becomes a call with
     /// the function `txn` and the value `[[:w KEY VALUE] [:r KEY VALUE]]`, and each session becomes a process.
     Plume,
+    /// Records in JSON or CSV: one for each call, with two times, or a start and a finish for each call. Only [`open`] reads them.
+    Records,
 }
 
 impl Format {
@@ -145,6 +150,17 @@ pub struct Place {
     pub line: u64,
     /// The column.
     pub column: u64,
+    /// The number of the file, if the history was [joined](join) from several.
+    pub file: u32,
+}
+
+impl Place {
+    /// The beginning of a text.
+    const START: Self = Self {
+        line: 1,
+        column: 1,
+        file: 0,
+    };
 }
 
 /// An op as it was written in the text.
@@ -176,7 +192,16 @@ pub struct Foreign {
 }
 
 /// The refusal of an op without a type.
-const NO_TYPE: &str = "this op has no type; write two ops for each call: one of the type invoke when it begins, and one of the type ok, fail or info when it ends";
+const NO_TYPE: &str = "this op has no type; write two ops for each call: one of the type invoke when it begins, and one of the type ok, fail or info when it ends, as in {:process 0, :type :invoke, :f :write, :value 3}";
+
+/// Histories that are read, for a message about one that is not.
+const EXAMPLES: &str = r#"write a record for each call, as CSV:
+    client,op,key,value,start_us,end_us,status
+    0,set,x,3,100,250,ok
+    1,get,x,3,300,420,ok
+or as JSON:
+    {"client": 0, "op": "set", "key": "x", "value": 3, "start_us": 100, "end_us": 250, "status": "ok"}
+schism also reads Jepsen's ops (invoke, then ok, fail or info) in EDN, JSON or a log, and Plume's text"#;
 
 /// The field that marks the final reads of a run.
 const FINAL: &str = "final?";
@@ -370,9 +395,7 @@ pub enum ForeignError {
         malformed: Malformed,
     },
     /// The text has no known format.
-    #[error(
-        "not a history in any supported format (EDN, JSON, Jepsen's log or history.txt, Plume's text, schism's journal): {0}"
-    )]
+    #[error("not a history in any supported format: {0}\n{EXAMPLES}")]
     Unrecognized(String),
     /// The file itself cannot be read.
     #[error("cannot read: {0}")]

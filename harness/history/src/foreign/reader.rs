@@ -10,9 +10,11 @@ use std::{
 use super::{
     Clock, Foreign, ForeignError, Format, Order, Place, Sniffed, Unit, clock, edn, json,
     layout::{self, Layout},
-    log, plume, sniff, sorting,
+    log, parts, plume,
+    records::Form,
+    sniff, sorting,
 };
-use crate::{brief::brief, edn::Trouble};
+use crate::{Datum, brief::brief, edn::Trouble};
 
 /// The number of bytes that are read at a time.
 pub const BUFFER: usize = 256 << 10;
@@ -108,13 +110,59 @@ pub struct Reader<R> {
     returned: i64,
     /// The ops that have not been returned yet, if the whole text was read to sort or repair it.
     repaired: Option<vec::IntoIter<Foreign>>,
+    /// The ops of records, each with the fields that may hold its key.
+    recorded: vec::IntoIter<(Foreign, Datum)>,
+    /// The readers of the files that are joined, each with the number of its file.
+    parts: Vec<(u32, Self)>,
+    /// Whether only the times can give the order of the events.
+    needs_sorting: bool,
     done: bool,
 }
 
 /// Recognizes the format of a text, and returns a reader for it.
-pub fn open<R: Read>(mut input: R) -> Result<(Sniffed, Reader<R>), ForeignError> {
+pub fn open<R: Read>(input: R) -> Result<(Sniffed, Reader<R>), ForeignError> {
+    opened(input, false)
+}
+
+/// Does the same as [`open`] for one of the texts that are to be [joined](join). Records that name no client are those of one client.
+pub fn open_part<R: Read>(input: R) -> Result<(Sniffed, Reader<R>), ForeignError> {
+    opened(input, true)
+}
+
+/// Returns a reader of the ops of several texts, in the order of their times. Each text has a number, which the places of its ops
+/// get. `nothing` is an empty input. The clock is that of the first text, and `notes` are added to its remarks.
+pub fn join<R: Read>(parts: Vec<(u32, Reader<R>)>, nothing: R, notes: Vec<String>) -> Reader<R> {
+    let mut reader = Reader::new(Format::Json, nothing);
+    let layout = &mut reader.layout;
+    layout.notes = notes;
+    for (_, part) in &parts {
+        if layout.clock.earliest.is_none() {
+            layout.clock = part.layout.clock.clone();
+        }
+        for field in &part.layout.possible_keys {
+            if !layout.possible_keys.contains(field) {
+                layout.possible_keys.push(Arc::clone(field));
+            }
+        }
+    }
+    (reader.one_by_one, reader.needs_sorting) = (true, true);
+    // `Reader::arranged` is not called for the parts, so their times stay as they are written.
+    reader.parts = parts;
+    reader
+}
+
+fn opened<R: Read>(mut input: R, is_part: bool) -> Result<(Sniffed, Reader<R>), ForeignError> {
     let mut buffer = Vec::new();
     let mut last = fill(&mut input, &mut buffer)?;
+    if let Some(form) = Form::of(&buffer, sniff(&buffer).ok().map(|it| it.format)) {
+        input.read_to_end(&mut buffer)?;
+        let (sniffed, records) = form.read(&buffer, is_part)?;
+        let mut reader = Reader::new(sniffed.format, input);
+        reader.layout = Layout::of_records(&records);
+        (reader.last, reader.needs_sorting) = (true, records.is_timed);
+        reader.recorded = records.ops.into_iter();
+        return Ok((sniffed, reader));
+    }
     let mut searched = 0;
     let sniffed = loop {
         let unrecognized = match sniff(&buffer) {
@@ -152,28 +200,39 @@ impl<R: Read> Reader<R> {
             input,
             notation: match format {
                 Format::Edn => Notation::Edn(edn::Ops::default()),
-                Format::Json | Format::Journal => Notation::Json(json::Ops::default()),
+                Format::Json | Format::Journal | Format::Records => {
+                    Notation::Json(json::Ops::default())
+                }
                 Format::Log => Notation::Log(log::Ops::default()),
                 Format::Plume => Notation::Plume(plume::Ops::default()),
             },
             buffer: Vec::new(),
             at: 0,
             last: false,
-            place: Place { line: 1, column: 1 },
-            one_by_one: matches!(format, Format::Log | Format::Plume),
+            place: Place::START,
+            one_by_one: matches!(format, Format::Log | Format::Plume | Format::Records),
             ready: None,
             layout: Layout::default(),
             order: None,
             unit: Unit::default(),
             returned: 0,
             repaired: None,
+            recorded: vec::IntoIter::default(),
+            parts: Vec::new(),
+            needs_sorting: false,
             done: false,
         }
     }
 
     /// Returns notes for the user on the ways in which the text departs from Jepsen's conventions, and on how it is read.
     pub fn remarks(&self) -> Vec<String> {
-        self.layout.remarks()
+        let mut all = self.layout.remarks();
+        for remark in self.parts.iter().flat_map(|(_, part)| part.remarks()) {
+            if !all.contains(&remark) {
+                all.push(remark);
+            }
+        }
+        all
     }
 
     /// Returns the names of the ignored fields that may hold the keys of the calls.
@@ -186,6 +245,8 @@ impl<R: Read> Reader<R> {
     pub fn keyed_by(mut self, field: &str) -> Self {
         self.layout.key = Some(field.into());
         self.one_by_one = true;
+        let parts = std::mem::take(&mut self.parts).into_iter();
+        self.parts = parts.map(|(file, it)| (file, it.keyed_by(field))).collect();
         self
     }
 
@@ -235,12 +296,18 @@ impl<R: Read> Reader<R> {
 
     /// Does the same as `pull`, but leaves the times and indices as they are written.
     fn in_order(&mut self) -> Result<Pulled, ForeignError> {
-        let sorts = self.order == Some(Order::Times);
+        let sorts = self.needs_sorting || self.order == Some(Order::Times);
         if self.layout.repair.is_none() && !sorts {
             return self.parse();
         }
         if self.repaired.is_none() {
-            let mut ops = Vec::new();
+            if self.needs_sorting && self.order == Some(Order::Lines) {
+                return Err(ForeignError::Wrong {
+                    place: self.place,
+                    reason: "only the times can order these calls; leave out --order lines".into(),
+                });
+            }
+            let mut ops = parts::ops(std::mem::take(&mut self.parts))?;
             loop {
                 match self.parse()? {
                     Pulled::Op(op) => ops.push(op),
@@ -263,6 +330,10 @@ impl<R: Read> Reader<R> {
 
     /// Parses the next op or transaction.
     fn parse(&mut self) -> Result<Pulled, ForeignError> {
+        if let Some((mut op, fields)) = self.recorded.next() {
+            self.layout.rename(&mut op, &fields);
+            return Ok(Pulled::Op(op));
+        }
         loop {
             let text = &self.buffer[self.at..];
             let mut ended = None;

@@ -7,7 +7,7 @@ use super::{Caller, Foreign, ForeignError, Kind};
 use crate::Datum;
 
 /// The functions whose value is a result, and not an argument.
-const ASKING: [&str; 7] = ["dequeue", "drain", "generate", "get", "poll", "pop", "read"];
+pub(super) const ASKING: [&str; 7] = ["dequeue", "drain", "generate", "get", "poll", "pop", "read"];
 
 /// The part of a history that is missing.
 #[derive(Debug, Clone, Copy)]

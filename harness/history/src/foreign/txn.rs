@@ -42,7 +42,9 @@ impl Start {
     pub fn of(format: Format) -> Self {
         match format {
             Format::Journal => Self::Absent,
-            Format::Edn | Format::Json | Format::Log | Format::Plume => Self::Unknown,
+            Format::Edn | Format::Json | Format::Log | Format::Plume | Format::Records => {
+                Self::Unknown
+            }
         }
     }
 }

@@ -9,7 +9,7 @@ use history::{
     ops::{Bank, BankCall, BankReturn, LockOp, Monotonic, Protected, ProtectedCall},
 };
 
-use super::{Fact, Guess, Overturns, Reading, Text, complaint, keys, open, others};
+use super::{Fact, Guess, Overturns, Reading, Text, complaint, keys, ops_of, others};
 use crate::Error;
 
 type Outcomes<O> = Result<(Imported<O>, Vec<crate::reading::Note>), Error>;
@@ -109,8 +109,7 @@ type Timestamp = (i128, String);
 pub(crate) fn timestamps(text: Text<'_>, how: &Reading) -> Outcomes<Monotonic> {
     let (keys, mut told) = keys(&text, how)?;
     let mut times = BTreeSet::new();
-    if let Some(file) = open(text.path)? {
-        let (_, ops) = foreign::open(file).map_err(|e| complaint(text.path, e))?;
+    if let Some((_, ops)) = ops_of(text.path)? {
         for mut op in ops.map_while(Result::ok) {
             times.extend(rows(&mut op, keys).iter().filter_map(timestamp));
         }
