@@ -124,9 +124,9 @@ impl Checker<Set> for Everywhere {
 
 /// Returns the node that lacks a message, and the message. Returns `None` if the finding is not about a missing message.
 pub fn lacking(finding: &Finding) -> Option<(&str, i64)> {
-    match finding.detail? {
+    match *finding.detail.as_ref()? {
         Detail::LacksMessage(message) => Some((finding.nodes.first()?, message)),
-        Detail::ProgressNotice => None,
+        Detail::ProgressNotice | Detail::Assertion(_) => None,
     }
 }
 

@@ -148,7 +148,7 @@ impl<'a> Findings<'a> {
             confidence: told.confidence.to_owned(),
             shown_by: extra.shown_by.map(|at| history.row(at).invoked),
             shown_at: extra.shown_by.map_or(Nanos(0), |at| last_event(&at).1),
-            detail: extra.detail,
+            detail: extra.detail.clone(),
             nodes: Vec::from_iter(extra.node.map(str::to_owned)),
             ..Finding::new(code)
         };

@@ -7,7 +7,7 @@ use crate::{
     Dependency, Finding,
     cap::NO_PROGRESS,
     caveat::STALENESS,
-    health::{CRASHED, DIVERGED, NO_RECOVERY, NO_RESTART, SUSPICIOUS_LOG},
+    health::{BROKEN_ASSERTION, CRASHED, DIVERGED, NO_RECOVERY, NO_RESTART, SUSPICIOUS_LOG},
     txn::Anomaly,
 };
 
@@ -121,11 +121,12 @@ pub const CODES: [(Harm, &[&str]); 11] = [
         Harm::NoProgress,
         &[NO_RECOVERY, "low-availability", NO_PROGRESS],
     ),
-    (Harm::Lead, &[SUSPICIOUS_LOG]),
+    (Harm::Lead, &[SUSPICIOUS_LOG, BROKEN_ASSERTION]),
 ];
 
 /// What was seen, for the codes of which the words of their harm would claim too much.
-pub const SEEN: [(&str, &str); 24] = [
+pub const SEEN: [(&str, &str); 25] = [
+    (BROKEN_ASSERTION, "An assertion of the system fails"),
     ("lost-message", "An acknowledged message is not delivered"),
     ("lost-record", "The output of a job lacks a record"),
     ("counter-too-low", "A counter is too low"),

@@ -27,6 +27,8 @@ pub const NO_RECOVERY: &str = "no-recovery";
 pub const DIVERGED: &str = "diverged";
 /// A log has a panic, a failed assertion or the like.
 pub const SUSPICIOUS_LOG: &str = "suspicious-log";
+/// A program has reported that one of its own assertions is broken.
+pub const BROKEN_ASSERTION: &str = "broken-assertion";
 
 /// The error class of a complete and successful answer that cannot be parsed. A proxy may send one while its server is away.
 pub const UNPARSABLE_ANSWER: &str = "unparsable-answer";
@@ -34,13 +36,14 @@ pub const UNPARSABLE_ANSWER: &str = "unparsable-answer";
 const AFTERMATH: u64 = 10_000_000_000;
 
 /// The codes of the findings that say that a node is broken.
-pub const CODES: [&str; 6] = [
+pub const CODES: [&str; 7] = [
     CRASHED,
     NO_RESTART,
     NO_RECOVERY,
     CORRUPT_VALUE,
     DIVERGED,
     SUSPICIOUS_LOG,
+    BROKEN_ASSERTION,
 ];
 
 /// An error class that is a finding by itself.

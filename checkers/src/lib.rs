@@ -1,6 +1,7 @@
 //! The checkers: pure functions that read a history (the recorded calls of a test and their outcomes) and decide whether the
 //! system under test kept a guarantee, such as linearizability.
 
+pub mod assertion;
 mod atomic_commit;
 mod availability;
 mod bank;
@@ -85,7 +86,7 @@ pub use weak::Sessions;
 pub use write_skew::{GuardedInserts, SkewAllowed};
 
 /// The names of the checks that do not depend on the workload.
-pub const OF_EVERY_RUN: [&str; 9] = [
+pub const OF_EVERY_RUN: [&str; 10] = [
     "coverage",
     "cap",
     "stats",
@@ -93,6 +94,7 @@ pub const OF_EVERY_RUN: [&str; 9] = [
     "nodes",
     "replicas",
     "logs",
+    "assertions",
     "availability",
     "progress",
 ];

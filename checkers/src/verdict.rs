@@ -97,6 +97,14 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// Returns the name of the anomaly in the finding's fingerprint: its code, and for a broken assertion also which one.
+    pub fn anomaly(&self) -> String {
+        match &self.detail {
+            Some(Detail::Assertion(it)) => format!("{} {}", self.code, it.identity()),
+            _ => self.code.clone(),
+        }
+    }
+
     /// Returns a finding that is certain and minimal, and has the harm that belongs to its code. The caller adds the words and the proof:
     /// `Finding { title, explanation, witness, ..Finding::new("stale-read") }`.
     pub fn new(code: impl Into<String>) -> Self {
@@ -145,13 +153,15 @@ impl Finding {
 }
 
 /// What the code of a finding does not tell.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Detail {
     /// A notice of progress was wrong, and not the delivery of a message.
     ProgressNotice,
     /// The node lacks this message.
     LacksMessage(i64),
+    /// This assertion of the system is broken.
+    Assertion(Box<crate::assertion::Assertion>),
 }
 
 /// The reason why one call of a proof must come before another.

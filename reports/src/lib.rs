@@ -12,6 +12,7 @@
 mod abridge;
 pub mod account;
 pub mod across;
+mod assertions;
 mod availability;
 mod brief;
 pub mod broken;

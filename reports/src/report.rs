@@ -131,6 +131,9 @@ pub struct Report {
     /// The messages per call and the stable latency, if they were measured; see [`Report::with_measures`].
     #[serde(skip_serializing_if = "Measures::is_empty")]
     pub measures: Measures,
+    /// The system's own assertions; see [`Report::with_assertions`].
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub assertions: Vec<checkers::assertion::AssertionResult>,
     /// All calls, for the timeline explorer of the HTML page; empty after [`Report::without_calls`].
     #[serde(skip)]
     pub calls: Packed,
@@ -316,6 +319,7 @@ impl Report {
             messages: Vec::new(),
             all_messages: 0,
             measures: Measures::default(),
+            assertions: Vec::new(),
             logs: None,
             service: Service::default(),
             calls: Packed::default(),

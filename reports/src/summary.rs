@@ -340,6 +340,9 @@ fn tail(report: &Report) -> String {
         out.push_str(&format!("faults: {}  \n", faults_line(report)));
     }
     out.push_str(&format!("ops: {}  \n", markdown(&ops_line(report))));
+    if let Some(goals) = report.goals() {
+        out.push_str(&format!("reached: {}  \n", markdown(&goals)));
+    }
     for (name, _, text) in report.measures.rows() {
         out.push_str(&format!("{name}: {}  \n", markdown(&text)));
     }

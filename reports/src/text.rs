@@ -81,6 +81,9 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
         }
     }
     row(&mut out, style, "ops", &ops_line(report));
+    if let Some(goals) = report.goals() {
+        row(&mut out, style, "reached", &goals);
+    }
     for (name, _, text) in report.measures.rows() {
         row(&mut out, style, name, &text);
     }

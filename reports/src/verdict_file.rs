@@ -55,6 +55,9 @@ pub struct VerdictFile {
     /// The messages per call and the stable latency, if they were measured.
     #[serde(default, skip_serializing_if = "Measures::is_empty")]
     pub measures: Measures,
+    /// The assertions that the system's programs have reported through Antithesis's SDKs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub assertions: Vec<checkers::assertion::AssertionResult>,
     /// How many faults were planned, injected, verified and healed.
     pub faults: FaultCounts,
     /// How the nodes served their clients during each fault.
@@ -177,6 +180,7 @@ impl VerdictFile {
                 .collect(),
             ops: report.stats.counts,
             measures: report.measures,
+            assertions: report.assertions.clone(),
             faults: report.fault_counts,
             availability: report.service.faults.clone(),
             cap: report.cap.clone(),

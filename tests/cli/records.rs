@@ -106,6 +106,16 @@ fn a_column_that_may_be_the_key_is_not_the_cause_of_a_violation() {
 }
 
 #[test]
+fn values_under_an_unknown_name_give_no_verdict() {
+    let text = "op,value,result,start,end\nset,a,,1,2\nget,,a,3,4\n";
+    check(text, "").code(0);
+    check(&text.replace("value", "data"), "").code(2);
+    check(&text.replace("result", "data"), "")
+        .code(2)
+        .says("\"data\"");
+}
+
+#[test]
 fn a_record_that_is_not_understood_is_refused_at_its_line() {
     for (call, quoted) in [
         ("1,get,x,1,soon,40,ok", "soon"),
@@ -157,4 +167,23 @@ fn a_folder_with_a_file_for_each_client_is_one_history() {
     write("d.csv", "get,2,0,9");
     shell.schism(&["check", "."]).code(2).says("--order times");
     shell.schism(&["check", ".", "--order", "times"]).code(0);
+}
+
+#[test]
+fn the_files_of_a_folder_share_their_clock() {
+    for prefix in ["0.", "2027-01-08 10:00:0"] {
+        let shell = Shell::new();
+        let row = |call, at: u8| {
+            format!(
+                "op,value,start,end\n{call},{prefix}{at},{prefix}{}\n",
+                at + 1
+            )
+        };
+        shell.write("a.csv", &row("set,1", 1));
+        shell.write("b.csv", &row("set,2", 3));
+        shell.write("c.csv", &row("get,1", 4));
+        shell.schism(&["check", "."]).code(0);
+        shell.write("c.csv", &row("get,1", 5));
+        shell.schism(&["check", "."]).code(1);
+    }
 }

@@ -7,6 +7,7 @@
 )]
 
 mod account;
+mod assertions;
 mod audit;
 mod busybox;
 mod crashes;

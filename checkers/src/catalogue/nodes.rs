@@ -100,5 +100,16 @@ pub(super) fn rows() -> Vec<Row> {
             "self-consistent",
             "a bug that the system noticed itself; a harmless message that matches a pattern",
         ),
+        Row {
+            source: "docs/reference/assertions.md",
+            ..row(
+                "broken-assertion",
+                "broken assertion",
+                "a program has reported through one of Antithesis's SDKs that an `always` was false, or that it reached an `unreachable`",
+                "kill n1 · n1 starts again · always \"the numbers of the log grow\" is false",
+                "self-consistent",
+                "a bug that the system noticed itself; an assertion that does not allow for a fault",
+            )
+        },
     ]
 }

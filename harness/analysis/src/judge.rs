@@ -450,6 +450,7 @@ impl Judge<'_> {
         report
             .with_logs(logs)
             .with_measures(measures)
+            .with_assertions(health.assertions())
             .with_warnings(&results.warnings)
             .with_caveats(self.scene, health.caveats())
             .with_messages(drawn, all)

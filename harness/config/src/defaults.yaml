@@ -22,7 +22,7 @@ run:
   settle: 15s            # how long the cluster may take to recover after all faults are healed; without this or recovers_within, an adapter gets three minutes
   seed: random           # the seed of all random choices; a run prints the one that it has drawn
   fail_fast: false       # stop the clients at the first violation seen during the run, unless the baseline accepts any finding
-  warn_only: []          # findings about nodes that do not fail the run: all, or some of crashed, no-restart, no-recovery, corrupt-value, diverged, suspicious-log
+  warn_only: []          # findings about nodes that do not fail the run: all, or some of crashed, no-restart, no-recovery, corrupt-value, diverged, suspicious-log, broken-assertion
   fail_on_leads: false   # also fail on the weaker signs of a bug in a log, such as a digest mismatch; a panic or a failed assertion always fails
   log_patterns: []       # regular expressions for further leads in the logs
   availability: 0        # the share of the calls that must succeed: a number from 0 to 1, or total

@@ -243,6 +243,12 @@ pub trait System: Send + Sync {
     fn log_files(&self, _node: &Node) -> Vec<String> {
         Vec::new()
     }
+    /// Returns the folder on a node in which its processes report their own assertions, if they are told to.
+    #[doc(hidden)]
+    fn assertions(&self, node: &Node) -> Option<String> {
+        let daemon = self.processes()?.as_daemon(node);
+        daemon.map(|_| crate::assertions::FOLDER.to_owned())
+    }
     /// Returns a command that brings the [`log_files`](Self::log_files) of a node up to date, if they are only excerpts.
     fn renew_logs(&self, _node: &Node) -> Option<Command> {
         None

@@ -2,6 +2,8 @@
 //! over SSH. The crate also defines the *capabilities* of a system under test: traits for the actions that faults need, such as
 //! killing a process or finding the leader.
 
+#[doc(hidden)]
+pub mod assertions;
 mod capability;
 mod children;
 mod command;

@@ -5,6 +5,7 @@
 #![expect(missing_docs, reason = "only the program uses this crate")]
 
 pub mod account;
+mod assertion_reader;
 mod audit;
 pub(crate) mod changed_files;
 mod context;

@@ -17,6 +17,7 @@ use parking_lot::{Mutex, MutexGuard};
 use store::recorded::logs;
 
 use super::{
+    assertion_reader::{self, AssertionReader},
     log_reader::{Lines, LogReader, Position},
     monitor::{NodeMonitor, POLL_INTERVALS},
     provision,
@@ -30,7 +31,10 @@ const FAST_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How far each log of each node has been searched. The turns of a sweep share this.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Positions(Arc<Mutex<BTreeMap<(String, String), Progress>>>);
+pub(crate) struct Positions(
+    Arc<Mutex<BTreeMap<(String, String), Progress>>>,
+    assertion_reader::Positions,
+);
 
 /// How far one log has been searched.
 #[derive(Debug, Clone, Default)]
@@ -54,6 +58,7 @@ pub(super) struct LogFollower(Arc<FollowerState>);
 struct FollowerState {
     monitor: NodeMonitor,
     positions: Positions,
+    assertions: AssertionReader,
     patterns: Vec<String>,
     /// The search of each log of each node. One thread at a time reads a node.
     searches: BTreeMap<String, Mutex<BTreeMap<String, LogSearch>>>,
@@ -74,6 +79,7 @@ impl LogFollower {
         let nodes = monitor.cluster.nodes();
         let shared = Arc::new(FollowerState {
             monitor: monitor.clone(),
+            assertions: AssertionReader::new(monitor.clone(), positions.1.clone()),
             positions,
             patterns,
             searches: nodes
@@ -86,20 +92,27 @@ impl LogFollower {
                 && provision::adapter_file(config).is_ok_and(|it| it.is_library()),
             is_over: AtomicBool::new(false),
         });
-        for node in nodes
-            .iter()
-            .filter(|it| !monitor.growing_logs(it).is_empty())
-        {
+        let has_files = |it: &&Node| {
+            !monitor.growing_logs(it).is_empty() || monitor.system.assertions(it).is_some()
+        };
+        // The last thread reads the assertions of clients.
+        for node in nodes.iter().filter(has_files).map(Some).chain([None]) {
             // A thread that waits must not keep the connections to the nodes open.
-            let (weak, node) = (Arc::downgrade(&shared), node.clone());
+            let (weak, node) = (Arc::downgrade(&shared), node.cloned());
             std::thread::spawn(move || {
                 while let Some(shared) = weak
                     .upgrade()
                     .filter(|it| !it.is_over.load(Ordering::Relaxed))
                 {
-                    let pass = shared.catch_up(&node, false);
+                    let pause = match &node {
+                        Some(node) => shared.catch_up(node, false).pause,
+                        None => {
+                            shared.assertions.read_clients(false);
+                            POLL_INTERVALS.0
+                        }
+                    };
                     drop(shared);
-                    std::thread::sleep(pass.pause);
+                    std::thread::sleep(pause);
                 }
             });
         }
@@ -112,8 +125,9 @@ impl LogFollower {
         let each = cluster.on_each(cluster.nodes(), |node, _| {
             Ok(self.0.catch_up(node, true).has_news)
         });
+        let of_clients = self.0.assertions.read_clients(true);
         self.0.monitor.record(&Entry::LogsSearched);
-        each.into_iter().flatten().any(|has_news| has_news)
+        of_clients || each.into_iter().flatten().any(|has_news| has_news)
     }
 }
 
@@ -136,8 +150,14 @@ impl FollowerState {
             Instant::now(),
             monitor.clock.now(),
         );
-        let sizes = monitor.mark_all(node, &all).unwrap_or_default();
+        let folder = monitor.system.assertions(node);
+        let sizes = monitor.mark_all(node, &all, folder.as_deref());
         let mut pause = (began.elapsed() * 20).clamp(POLL_INTERVALS.0, POLL_INTERVALS.1);
+        let has_assertions = sizes.clone().is_some_and(|mut files| {
+            files.retain(|file, _| !all.contains(file));
+            self.assertions.read_server(node, (files, now), is_last)
+        });
+        let sizes = sizes.unwrap_or_default();
         let (remote, mut renewal) = (&**monitor.cluster.remote(&node.name), None);
         if is_last {
             renewal = monitor
@@ -211,7 +231,7 @@ impl FollowerState {
         entries.iter().for_each(|it| monitor.record(it));
         Pass {
             pause,
-            has_news: !entries.is_empty(),
+            has_news: has_assertions || !entries.is_empty(),
         }
     }
 }

@@ -29,16 +29,24 @@ impl Marks {
         self.0.lock()
     }
 
-    /// Notes the sizes of these logs of a node. Returns them, unless the node does not answer.
+    /// Notes the sizes of these logs of a node. Returns them and those of the files in `folder`, unless the node does not answer.
     pub(super) fn take(
         &self,
         remote: &dyn Remote,
         logs: &[String],
+        folder: Option<&str>,
         root: bool,
         now: impl Fn() -> Nanos,
     ) -> Option<BTreeMap<String, u64>> {
         let words = ["stat", "-Lc", "%s %n", "--"].map(str::to_owned);
-        let ask = Command::new(words.into_iter().chain(logs.iter().cloned()));
+        let words = words.into_iter().chain(logs.iter().cloned());
+        let ask = match folder {
+            Some(folder) => Command::script(
+                r#"folder=$1; shift; exec "$@" "$folder"/*"#,
+                [folder.to_owned()].into_iter().chain(words),
+            ),
+            None => Command::new(words),
+        };
         let asked = now();
         let said = remote
             .exec(&Command {
@@ -54,7 +62,9 @@ impl Marks {
                     asked,
                     answered,
                 };
-                self.add(&remote.node().name, log, mark);
+                if logs.iter().any(|it| it == log) {
+                    self.add(&remote.node().name, log, mark);
+                }
                 sizes.insert(log.to_owned(), size);
             }
         }

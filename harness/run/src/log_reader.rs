@@ -38,6 +38,16 @@ impl Position {
         self.seen < self.size
     }
 
+    /// Returns whether all of a file with this size has been taken.
+    pub(super) fn is_at(&self, size: u64) -> bool {
+        self.next == size
+    }
+
+    /// Returns whether all of a file with this size has been seen. Its last line may be incomplete.
+    pub(super) fn has_seen(&self, size: u64) -> bool {
+        self.seen >= size
+    }
+
     fn advance(&mut self, text: &[u8]) {
         self.next += text.len() as u64;
         self.overlap

@@ -231,17 +231,27 @@ impl NodeMonitor {
         files
     }
 
-    /// Notes the sizes of these logs, and returns them if the node has told any.
-    pub(super) fn mark_all(&self, node: &Node, logs: &[String]) -> Option<BTreeMap<String, u64>> {
+    /// Notes the sizes of these logs. Returns them and those of the files in `folder`, if the node has told any.
+    pub(super) fn mark_all(
+        &self,
+        node: &Node,
+        logs: &[String],
+        folder: Option<&str>,
+    ) -> Option<BTreeMap<String, u64>> {
         let remote = self.cluster.remote(&node.name);
         let now = || self.clock.now();
-        (!logs.is_empty()).then(|| self.marks.take(&**remote, logs, !self.is_local, now))?
+        (!logs.is_empty() || folder.is_some()).then(|| {
+            self.marks
+                .take(&**remote, logs, folder, !self.is_local, now)
+        })?
     }
 
     /// Notes the sizes of a node's logs, if an excuse may need them. Returns whether it has.
     fn mark(&self, node: &Node) -> bool {
         self.dates_lines.load(Ordering::Relaxed)
-            && self.mark_all(node, &self.growing_logs(node)).is_some()
+            && self
+                .mark_all(node, &self.growing_logs(node), None)
+                .is_some()
     }
 
     /// Looks at every process from time to time while `work` runs, and once more at its end.

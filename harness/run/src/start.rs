@@ -5,7 +5,7 @@ use std::{path::Path, sync::Arc, time::Duration};
 
 use analysis::record::UNDO_LOG;
 use args::Loudness;
-use control::{Cluster, Command, RemoteExt as _, System};
+use control::{Cluster, Command, RemoteExt as _, System, assertions};
 use exit::{Exit, Failure};
 use nemesis::{
     DeadMan, Disks, Environments, Fence, Kind, MountOptions, RunUndo, UndoLog, WatchedMoments,
@@ -87,6 +87,10 @@ pub(super) fn with_system(
         if ready.config.nodes.sets_up_servers && ready.config.nodes.hosts > 0 {
             deployed = Some(Deployed::note(&cluster, &*system, &dir)?);
         }
+        on_daemons(&cluster, &*system, &assertions::create())?;
+        let _of_clients = assertions::Clients::open().map_err(|e| {
+            Failure::infrastructure(format!("cannot create a temporary folder: {e}"))
+        })?;
         start(ready, watched_moments, &disks, &environments, ui, test)
     });
     control::interrupt::forbid();
@@ -109,7 +113,12 @@ pub(super) fn with_system(
     let unmounted = disks.unmount();
     let forget = |()| deployed.map_or(Ok(()), |it| it.forget(&cluster, &dir));
     let unfence = |()| fence.map_or(Ok(()), Fence::remove);
-    let stopped = system.stop(&cluster).and_then(unfence).and_then(forget);
+    let tidy = |()| on_daemons(&cluster, &*system, &assertions::remove());
+    let stopped = system
+        .stop(&cluster)
+        .and_then(tidy)
+        .and_then(unfence)
+        .and_then(forget);
     if stopped.is_ok() {
         namespaces::settle(dir.path());
     }
@@ -133,6 +142,18 @@ pub(super) fn with_system(
         concluded.broken.push(what);
     }
     Ok(concluded)
+}
+
+/// Runs a command on the nodes whose servers are daemons.
+fn on_daemons(
+    cluster: &Cluster,
+    system: &dyn System,
+    command: &Command,
+) -> Result<(), control::Error> {
+    cluster.on_all(cluster.nodes(), |node, remote| {
+        let daemon = system.processes().and_then(|it| it.as_daemon(node));
+        daemon.map(|_| remote.run(command)).transpose()
+    })
 }
 
 /// Undoes the faults that a bug in schism left behind, as `schism heal` would.

@@ -217,6 +217,8 @@ struct Sealed {
 
 #[derive(Deserialize)]
 struct Found {
+    #[serde(default)]
+    detail: Option<checkers::Detail>,
     number: usize,
     code: String,
     title: String,
@@ -248,8 +250,12 @@ impl Entry {
                 .filter(|s| s.overlaps(found.from, found.until));
             let faults = kinds(during.copied());
             let of = faults.iter().map(String::as_str);
+            let anomaly = match &found.detail {
+                Some(checkers::Detail::Assertion(it)) => format!("{} {}", found.code, it.identity()),
+                _ => found.code.clone(),
+            };
             Seen {
-                fingerprint: Fingerprint::new(files.case, &found.property, &found.code, of),
+                fingerprint: Fingerprint::new(files.case, &found.property, &anomaly, of),
                 number: found.number,
                 code: found.code,
                 title: found.title,

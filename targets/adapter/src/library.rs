@@ -22,7 +22,7 @@ use std::{
     thread::JoinHandle,
 };
 
-use control::Guarded;
+use control::{Guarded, assertions};
 use parking_lot::Mutex;
 use serde::Deserialize as _;
 use serde_json::Value;
@@ -88,7 +88,14 @@ pub fn node_main(args: &[OsString]) -> ExitCode {
     );
     let program = &Program {
         spawn: Box::new(move || {
-            piped(Command::new(&program).args(&args)).inspect_err(|e| {
+            // Each instance needs a file of its own.
+            let file = std::env::var_os(assertions::VARIABLE)
+                .filter(|it| Path::new(it).starts_with(assertions::FOLDER));
+            let file = file
+                .map(|_| assertions::new_file(Path::new(assertions::FOLDER)))
+                .transpose()?;
+            let variable = file.map(|it| (assertions::VARIABLE, it));
+            piped(Command::new(&program).args(&args).envs(variable)).inspect_err(|e| {
                 _ = writeln!(
                     io::stderr(),
                     "schism: cannot start {}: {e}",
@@ -147,6 +154,7 @@ pub(crate) fn share(
             let mut command = Command::new(&words[0]);
             command
                 .args(&words[1..])
+                .envs(assertions::Clients::variable(Some(&node))?)
                 .current_dir(&directory)
                 .process_group(0);
             piped(command.stderr(crate::stdio::kept(&complaints, &node)?))

@@ -41,7 +41,7 @@ use std::{
     time::Duration,
 };
 
-use control::Guarded;
+use control::{Guarded, assertions};
 use history::{Outcome, Reason};
 use kit::ErrorClass;
 use rustix::process::{Pid, Signal, kill_process_group};
@@ -175,6 +175,7 @@ impl StdioClient {
             (Some(directory), _) => {
                 let mut child = Command::new(program)
                     .args(args)
+                    .envs(assertions::Clients::variable(Some(node)).map_err(|e| e.to_string())?)
                     .current_dir(directory)
                     .stdin(Stdio::piped())
                     .stdout(Stdio::piped())
@@ -513,7 +514,10 @@ impl StdioClient {
     }
 
     fn stray(&mut self, line: String) {
-        if self.strays.len() < KEPT && !line.trim().is_empty() {
+        if self.strays.len() < KEPT
+            && !line.trim().is_empty()
+            && !assertions::is_greeting(line.as_bytes())
+        {
             self.strays.push(line);
         }
     }

@@ -16,6 +16,7 @@ use std::{
     sync::mpsc::{self, Sender, SyncSender},
 };
 
+use control::assertions;
 use rustix::process::{
     Pid, Signal, WaitId, WaitIdOptions, getppid, kill_process_group,
     set_parent_process_death_signal, waitid,
@@ -29,6 +30,8 @@ const LONGEST: u64 = 16 << 20;
 pub(crate) const DATA: &str = "NODE_DATA";
 /// The file with everything that a program writes to standard error.
 pub(crate) const STDERR: &str = "stderr.log";
+/// The folder in which a program reports its own assertions.
+pub(crate) const ASSERTIONS: &str = "assertions";
 
 /// The line in [`STDERR`] before the output of each restart. Reports take a program's last words from the lines after it.
 pub(crate) const STARTS: &str = "=== schism starts the program again";
@@ -77,6 +80,10 @@ impl Process {
             .arg("--")
             .args(words)
             .env(DATA, &data)
+            .env(
+                assertions::VARIABLE,
+                assertions::new_file(&home.join(ASSERTIONS))?,
+            )
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(complaints)
@@ -157,7 +164,7 @@ fn read<E>(from: ChildStdout, mut tell: impl FnMut(Vec<u8>) -> Result<(), E>) {
         let mut line = Vec::new();
         match from.by_ref().take(LONGEST).read_until(b'\n', &mut line) {
             Ok(0) | Err(_) => return,
-            Ok(_) if line.trim_ascii().is_empty() => {}
+            Ok(_) if line.trim_ascii().is_empty() || assertions::is_greeting(&line) => {}
             Ok(_) if tell(line).is_err() => return,
             Ok(_) => {}
         }

@@ -19,7 +19,7 @@ use crate::{
     commands::tell,
     layout::{Layout, node_dir},
     network::CLIENTS,
-    process::STDERR,
+    process::{ASSERTIONS, STDERR},
     shown::{Follower, SHOWN},
     tally::TALLY,
     trace::MESSAGES,
@@ -263,6 +263,10 @@ impl System for Program {
         }
         let all = all.iter().map(|file| file.to_string_lossy().into_owned());
         all.collect()
+    }
+    fn assertions(&self, node: &Node) -> Option<String> {
+        let folder = node_dir(&self.dir, &node.name).join(ASSERTIONS);
+        Some(folder.to_string_lossy().into_owned())
     }
     fn complaints(&self) -> Vec<String> {
         let lines = tell(&self.dir, "complaints").ok();

@@ -231,8 +231,11 @@ pub(crate) fn start(daemon: &Daemon) -> io::Result<Option<mpsc::Receiver<String>
     forget(&daemon.pid_file)?;
     let (environment, starved) = (read(&daemon.environment_file()), control::starved());
     let variables = environment.lines().rev().filter(|it| it.contains('='));
+    // A server that has filled its disk must still be started.
+    let assertions = control::assertions::of_daemon(&daemon.pid_file).unwrap_or_default();
     let mut command = Command::new("/bin/sh");
     command
+        .envs(assertions.map(|it| (control::assertions::VARIABLE, it)))
         .args(["-c", BECOME, &daemon.log])
         .args((!environment.is_empty()).then_some("env"))
         .args(variables)

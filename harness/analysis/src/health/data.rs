@@ -17,7 +17,7 @@ const SHARED: &str = "/shared/volume-";
 
 /// Files that hold no data, wherever they are.
 static TRIFLE: LazyLock<Regex> = LazyLock::new(|| {
-    let pattern = r"(?i)[/.](pid|lock|lck|so|jar|class|pyc)$|/hsperfdata_|^/var/log/";
+    let pattern = r"(?i)[/.](pid|lock|lck|so|jar|class|pyc)$|/hsperfdata_|^/var/log/|^/var/lib/schism-assertions\.d/";
     Regex::new(pattern).expect("the pattern is valid")
 });
 /// Files that a server usually writes beside its data: logs, and what is in memory.

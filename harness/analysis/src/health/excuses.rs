@@ -330,6 +330,11 @@ impl<'a> Excuses<'a> {
         })
     }
 
+    /// Returns whether a finding with this code fails the run.
+    pub fn fails_on(&self, code: &str) -> bool {
+        self.terms.fails_on(code)
+    }
+
     /// Returns the reason why a node that runs does not serve at this time.
     pub(super) fn for_outage(&self, unwell: &Unwell, at: Nanos) -> Option<Why> {
         let trouble = outage(unwell, at);

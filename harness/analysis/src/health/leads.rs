@@ -102,7 +102,7 @@ fn unsearched(Unsearched { file, why }: &Unsearched) -> Cause {
     };
     Cause {
         code: "logs/unsearched".to_owned(),
-        text: format!("a part of {file} was not searched for panics: {why}"),
+        text: format!("a part of {file} was not searched for failures: {why}"),
         remedy: remedy.to_owned(),
     }
 }

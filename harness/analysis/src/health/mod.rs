@@ -2,6 +2,7 @@
 //! history does not show these things, so a run records what it sees of them in `health.jsonl`. The verdict depends only on that
 //! file, the faults and the logs, so a run can be judged again.
 
+mod assertions;
 mod audit;
 mod data;
 mod excuses;
@@ -29,6 +30,7 @@ use nemesis::{Allowance, ProcessExit};
 use serde::{Deserialize, Serialize};
 
 pub use self::{
+    assertions::{Asserted, AssertionSearch, Reporter},
     audit::{Audit, missed_by},
     data::{Changed, Data, ELSEWHERE},
     excuses::{Excuses, PASSING},
@@ -68,6 +70,8 @@ pub enum Entry {
     Digests(Digests),
     /// A log has a line that suggests a bug.
     Logged(Logged),
+    /// A program has reported one of its own assertions.
+    Asserted(Asserted),
     /// A part of a log was not searched for such lines.
     Unsearched(Unsearched),
     /// The logs were searched to their ends, so the lines above are all.
@@ -352,6 +356,7 @@ pub struct Health {
     excused: Vec<FaultExcuses>,
     exits: Vec<Ended>,
     logged: Vec<Logged>,
+    asserted: Vec<Asserted>,
     unsearched: Vec<Unsearched>,
     are_logs_searched: bool,
     last_stop: Option<Nanos>,
@@ -445,6 +450,7 @@ impl FromIterator<Entry> for Health {
                 Entry::Standstill(standstill) => health.standstill = Some(standstill),
                 Entry::Digests(digests) => health.earlier.extend(health.digests.replace(digests)),
                 Entry::Logged(logged) => health.logged.push(logged),
+                Entry::Asserted(it) => health.asserted.push(it),
                 Entry::Unsearched(log) => health.unsearched.push(log),
                 Entry::LogsSearched => health.are_logs_searched = true,
                 Entry::LastStop { at } => health.last_stop = Some(at),
@@ -513,6 +519,7 @@ pub fn judge(run: &RunRecord) -> Judged {
     if let Some(excuses) = Excuses::of(&run.health, &run.faults) {
         nodes::judge(&excuses, &run.meta.target, &mut judged);
         replicas::judge(&excuses, &mut judged);
+        assertions::judge(&run.health, &mut judged);
         judged.warnings.extend(run.health.warnings.clone());
         if let Some(data) = &run.health.data {
             data.judge(&mut judged);

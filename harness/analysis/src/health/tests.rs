@@ -7,6 +7,7 @@ use reports::NodeLog;
 
 use super::*;
 
+mod assertions;
 mod audit;
 mod hidden;
 mod logs;

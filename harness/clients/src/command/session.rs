@@ -60,6 +60,7 @@ impl Session {
         command.args(words).envs(secrets).stdin(waiting);
         command.stdout(written.try_clone()?).stderr(written);
         environment.apply(&mut command);
+        command.envs(control::assertions::Clients::variable(None)?);
         let leader =
             (command.spawn()).map_err(|e| io::Error::new(e.kind(), format!("setsid: {e}")))?;
         let guarded = Guarded::new(leader.id());

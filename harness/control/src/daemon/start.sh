@@ -18,6 +18,12 @@ while [ -f /dev/schism-exits ] && [ $((n += 1)) -le 50 ] && grep -qsE '\) Z( [^ 
   sleep 0.1
 done
 echo "=== schism starts $1" >>"$log" || exit 1
+# Each start gets a new file for the daemon's own assertions (../assertions.rs). The files that stayed empty are removed.
+assertions=/var/lib/schism-assertions.d/${pid_file##*/}
+if [ -d "${assertions%/*}" ]; then
+  for file in "$assertions".*; do [ -s "$file" ] || [ ! -e "$file" ] || rm -f "$file"; done
+  file=$(mktemp "$assertions.XXXXXX") && chmod 666 "$file" && export ANTITHESIS_SDK_LOCAL_OUTPUT="$file"
+fi
 if [ -e "$environment" ]; then
   while IFS= read -r line; do
     case $line in *=*) set -- "$line" "$@" ;; esac

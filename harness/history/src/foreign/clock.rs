@@ -144,8 +144,9 @@ pub(super) fn time(datum: &Datum) -> (Option<i64>, u32) {
 }
 
 /// Converts the time of an op to nanoseconds. If the history begins at a date, its times count from `earliest`.
-pub(super) fn convert(op: &mut Foreign, unit: Unit, earliest: Option<i64>) {
-    if unit == Nanoseconds {
+/// Nanoseconds stay as they are, unless `earliest` `is_of_all` ops.
+pub(super) fn convert(op: &mut Foreign, unit: Unit, earliest: Option<i64>, is_of_all: bool) {
+    if unit == Nanoseconds && !is_of_all {
         return;
     }
     let zero = earliest.filter(|time| unit.is_date(*time)).unwrap_or(0);

@@ -116,6 +116,8 @@ pub struct Reader<R> {
     parts: Vec<(u32, Self)>,
     /// Whether only the times can give the order of the events.
     needs_sorting: bool,
+    /// Whether the ops will be joined with others, so that their times must stay as they are written.
+    is_part: bool,
     done: bool,
 }
 
@@ -146,7 +148,6 @@ pub fn join<R: Read>(parts: Vec<(u32, Reader<R>)>, nothing: R, notes: Vec<String
         }
     }
     (reader.one_by_one, reader.needs_sorting) = (true, true);
-    // `Reader::arranged` is not called for the parts, so their times stay as they are written.
     reader.parts = parts;
     reader
 }
@@ -160,7 +161,7 @@ fn opened<R: Read>(mut input: R, is_part: bool) -> Result<(Sniffed, Reader<R>), 
         let mut reader = Reader::new(sniffed.format, input);
         reader.layout = Layout::of_records(&records);
         (reader.last, reader.needs_sorting) = (true, records.is_timed);
-        reader.recorded = records.ops.into_iter();
+        (reader.recorded, reader.is_part) = (records.ops.into_iter(), is_part);
         return Ok((sniffed, reader));
     }
     let mut searched = 0;
@@ -220,6 +221,7 @@ impl<R: Read> Reader<R> {
             recorded: vec::IntoIter::default(),
             parts: Vec::new(),
             needs_sorting: false,
+            is_part: false,
             done: false,
         }
     }
@@ -283,7 +285,8 @@ impl<R: Read> Reader<R> {
     pub(super) fn pull(&mut self) -> Result<Pulled, ForeignError> {
         let mut pulled = self.in_order()?;
         if let Pulled::Op(op) = &mut pulled {
-            clock::convert(op, self.unit, self.layout.clock.earliest);
+            let is_whole = self.needs_sorting && !self.is_part;
+            clock::convert(op, self.unit, self.layout.clock.earliest, is_whole);
             // An index settles the order, whatever the time says.
             if self.order == Some(Order::Lines) {
                 self.returned = self.returned.max(op.index.unwrap_or(0));

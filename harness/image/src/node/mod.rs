@@ -23,6 +23,7 @@ use std::{
     process::ExitCode,
 };
 
+use control::assertions;
 use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
 use serde::{Deserialize, Serialize};
 
@@ -349,7 +350,10 @@ impl<'a> Site<'a> {
             .iter()
             .map(|(name, value)| (name.as_str(), value.as_str()));
         let env = [("HOME", account.home.as_str()), ("HOSTNAME", &hostname)].into_iter();
-        let env = env.chain(self.image.environment()).chain(own);
+        let assertions = std::env::var(assertions::VARIABLE).ok();
+        let assertions = assertions.as_deref().map(|it| (assertions::VARIABLE, it));
+        let env = env.chain(self.image.environment()).chain(assertions);
+        let env = env.chain(own);
         let directory = container
             .directory
             .as_ref()

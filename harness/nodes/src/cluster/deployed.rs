@@ -85,6 +85,7 @@ impl Deployed {
             };
             remote.run(&daemon.kill())?;
             remote.run(&daemon.remove())?;
+            remote.run(&control::assertions::remove())?;
             // A log that cannot be kept here stays there.
             if logs::keep(remote, &server.log, dir).is_ok() {
                 remote.run(&server.script(r#"[ ! -f "$3" ] || rm "$3""#, dir))?;

@@ -11,7 +11,7 @@ use analysis::{
     record::{FAULTS, fault_events, lines},
 };
 use cause::{Cause, Diagnosis, Harm, Identity, Met, Need, Occurrence, distinct, neutral};
-use checkers::health::{NO_RECOVERY, NO_RESTART, SUSPICIOUS_LOG};
+use checkers::health::{BROKEN_ASSERTION, NO_RECOVERY, NO_RESTART, SUSPICIOUS_LOG};
 use history::{
     Nanos,
     fault::{FaultId, FaultSpan},
@@ -252,6 +252,7 @@ impl<'a> RunFacts<'a> {
         };
         let detail = match signature::basis(found, &self.entries) {
             Some(Entry::Exit(it)) => signature::in_words(self.dir, it),
+            _ if found.code == BROKEN_ASSERTION => Some(found.title.clone()),
             _ => {
                 (harm.is_vague() || harm == Harm::NoProgress).then(|| found.title.clone() + &logged)
             }

@@ -92,6 +92,10 @@ pub fn of_finding(run: &Path, found: &Finding, entries: &[Entry]) -> Option<Stri
     if found.detail == Some(Detail::ProgressNotice) {
         return Some("progress".to_owned());
     }
+    if let Some(Detail::Assertion(it)) = &found.detail {
+        // A comma has a meaning in a signature.
+        return Some(it.identity().replace(',', ";"));
+    }
     Some(shape(&match basis(found, entries)? {
         Entry::Exit(it) => return of_exit(run, it),
         Entry::Recovery(it) => it.unwell.as_ref()?.answer.clone(),

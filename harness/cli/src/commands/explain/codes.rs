@@ -109,7 +109,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         RUN,
         "logs/unsearched",
-        "a part of a log was not searched for panics, because it was too large, grew too fast or could not be read",
+        "a part of a log was not searched for panics or broken assertions, because it was too large, grew too fast or could not be read",
         "let the server log less, or make shorter runs",
     ),
     of(
@@ -201,6 +201,12 @@ pub(super) const CODES: &[Code] = &[
         "only-companions",
         "a warning: the faults struck only services without clients. A hunt does not count such strikes",
         "run for longer, or aim a fault at a member: kill@n1",
+    ),
+    of(
+        RUN,
+        "too-many-assertions",
+        "a warning: the programs have reported more different assertions than a run keeps",
+        "keep each message constant, and put values into the details",
     ),
     of(
         RUN,

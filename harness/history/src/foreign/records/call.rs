@@ -101,6 +101,41 @@ impl Values {
         values
     }
 
+    /// Refuses records whose values seem to be in a field with an unknown name. Without them, any history would pass, or would lose
+    /// all its writes.
+    pub(super) fn require(&self, rows: &[Row], columns: &Columns) -> Result<(), ForeignError> {
+        let of = |names: &[&str]| {
+            let is_one = |row: &&Row| {
+                function(columns.get(Role::Function, row)).is_some_and(|f| names.contains(&&*f))
+            };
+            Vec::from_iter(rows.iter().filter(is_one))
+        };
+        let (writes, reads) = (of(&["put", "set", "write"]), of(&["get", "read"]));
+        let lacks = |row: &&Row| columns.get(Role::Value, row).is_nil();
+        if let Some(first) = writes.first().filter(|_| writes.iter().all(lacks)) {
+            let reason = r#"no write has a value; name the field with the values "value""#;
+            return Err(first.wrong(reason.to_owned()));
+        }
+        if self.has_results || !reads.iter().all(lacks) {
+            return Ok(());
+        }
+        let written = writes.iter().filter(|row| !lacks(row));
+        let written =
+            BTreeSet::from_iter(written.map(|it| columns.get(Role::Value, it).to_string()));
+        for name in &columns.others {
+            if let Some(read) = reads
+                .iter()
+                .find(|it| written.contains(&it.get(name).to_string()))
+            {
+                return Err(read.wrong(format!(
+                    r#"no read has a result, but {} holds a value that was written; if that field has the results, name it "result", and if not, remove it"#,
+                    short(&Datum::Text(Arc::clone(name)))
+                )));
+            }
+        }
+        Ok(())
+    }
+
     /// Takes the status out of a result such as `"ok"` or `{"type": "value", "value": 3}`. Without a status, a map is taken apart
     /// only if the function `is_known`.
     fn answer<'a>(&self, result: &'a Datum, is_known: bool) -> Answer<'a> {
@@ -332,7 +367,7 @@ fn is_flag(name: &Arc<str>) -> bool {
 }
 
 fn function(written: &Datum) -> Option<Arc<str>> {
-    let name = written.as_name()?.to_lowercase();
+    let name = written.as_name()?.trim().to_lowercase();
     Some(match &*plain(&name) {
         "" => return None,
         "r" => "read".into(),

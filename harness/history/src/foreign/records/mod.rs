@@ -86,11 +86,15 @@ impl Form {
                 ("CSV", header.rows(text)?)
             }
         };
+        if rows.is_empty() {
+            return Err(ForeignError::Unrecognized("it has no records".to_owned()));
+        }
         let paired = events::paired(&mut rows)?;
         let mut columns = Columns::of(rows.iter().flat_map(|row| &row.fields).map(|it| &it.0));
         columns.settle_type(&rows);
         columns.require()?;
         let values = Values::of(&rows, &columns);
+        values.require(&rows, &columns)?;
         let calls = rows.into_iter().map(|row| Call::of(row, &columns, &values));
         let mut calls = calls.collect::<Result<Vec<_>, _>>()?;
         remarks.extend(columns.remarks(paired.is_some()));
