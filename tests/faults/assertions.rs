@@ -21,14 +21,19 @@ fn states(shell: &Shell) -> Value {
 }
 
 /// Runs a program without a fault, and then with a kill.
-fn fails_only_after_a_kill(shell: &Shell, run: &[&str], (file, source): (&str, &str)) {
+fn fails_only_after_a_kill(
+    shell: &Shell,
+    (run, config): (&[&str], &str),
+    (file, source): (&str, &str),
+) {
     let expected = |grows| json!({ "starts without data": "reached", "the log is huge": "not-reached", "the numbers of the log grow": grows });
+    shell.write("schism.yaml", config);
     let calm = ["--faults", "none", "--time", "1s"];
     let said = shell.judged(&[run, &calm].concat());
     said.code(0).says("the log is huge");
     assert_eq!(states(shell), expected("reached"));
 
-    shell.write("schism.yaml", KILL);
+    shell.write("schism.yaml", &format!("{config}\n{KILL}"));
     let line = source.lines().position(|it| it.contains("log grow"));
     let place = format!("{file}:{}", line.expect("it is there") + 1);
     let said = shell.judged(&[run, &UNTIL_FOUND].concat());
@@ -61,9 +66,13 @@ launch:
   command: SERVER {address}:{port} {data}
 "#;
     shell.write("store.yaml", &adapter.replace("SERVER", GO_SERVER));
-    let run = ["run", "store.yaml", "--lab", "1", "--rate", "100/s"];
+    let run = ["run", "--lab", "1"];
     let source = include_str!("files/asserting/main.go");
-    fails_only_after_a_kill(&shell, &run, ("main.go", source));
+    fails_only_after_a_kill(
+        &shell,
+        (&run, "target: store.yaml\nrun: { rate: 100/s }"),
+        ("main.go", source),
+    );
 }
 
 #[test]
@@ -74,7 +83,14 @@ fn a_program_in_python_breaks_an_always() {
     let source = include_str!("files/asserting/node.py");
     shell.write("node.py", source);
     let program = format!("env PYTHONPATH={PYTHON_PACKAGES} python3 node.py");
-    let run = "run --workload unique-ids --nodes 1 --rate 100/s --program";
+    let run = "run --workload unique-ids --nodes 1 --program";
     let run = Vec::from_iter(run.split(' ').chain([&*program]));
-    fails_only_after_a_kill(&shell, &run, ("node.py", source));
+    fails_only_after_a_kill(&shell, (&run, "run: { rate: 100/s }"), ("node.py", source));
+
+    // An accepted assertion hides no other.
+    let run = [&run[..], &UNTIL_FOUND].concat();
+    shell.schism(&["accept", "latest"]).code(0);
+    shell.schism(&["check", "latest"]).code(0);
+    shell.write("node.py", &source.replace("log grow", "log rise"));
+    shell.judged(&run).code(1).says("log rise");
 }

@@ -251,7 +251,9 @@ impl Entry {
             let faults = kinds(during.copied());
             let of = faults.iter().map(String::as_str);
             let anomaly = match &found.detail {
-                Some(checkers::Detail::Assertion(it)) => format!("{} {}", found.code, it.identity()),
+                Some(checkers::Detail::Assertion(it)) => {
+                    format!("{} {}", found.code, it.identity())
+                }
                 _ => found.code.clone(),
             };
             Seen {
