@@ -40,10 +40,8 @@ fn fails_only_after_a_kill(
     said.code(1).says(&place);
     // Only the first process has reached its first `sometimes`.
     assert_eq!(states(shell), expected("broken"));
-    let [found] = &shell.findings()[..] else {
-        panic!("one finding: {:?}", shell.findings());
-    };
-    assert_eq!(found["code"], "broken-assertion");
+    assert_eq!(shell.findings(), ["broken-assertion"]);
+    let found = &shell.record("verdict.json")["findings"][0];
     assert_eq!(found["nodes"], json!(["n1"]));
     assert!(found["until"].as_u64() > Some(2_000_000_000), "{found}");
     shell.schism(&["check", "latest"]).code(1).says(&place);

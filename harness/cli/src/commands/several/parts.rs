@@ -30,6 +30,12 @@ impl Head {
     /// Returns `None` if the file has no calls in real time.
     fn of(path: &Path) -> Option<Self> {
         let (sniffed, ops) = foreign::open_part(files::open(path).ok()??).ok()?;
+        // Small times may differ only in their fractions. Dates stay as they are, because in a unit they would count from the first op.
+        let clock = ops.clock().clone();
+        let ops = match clock.earliest {
+            Some(..1_000_000_000) => ops.arranged(None, clock.unit),
+            _ => ops,
+        };
         let mut head = Self {
             callers: BTreeSet::new(),
             is_sequential: true,
