@@ -204,7 +204,7 @@ pub(super) fn wrong(reason: String) -> ForeignError {
 impl ForeignError {
     /// Returns the same error for the file with this number among [joined](super::join) ones.
     #[must_use]
-    pub fn in_file(mut self, file: u32) -> Self {
+    pub(super) fn in_file(mut self, file: u32) -> Self {
         if let Self::Wrong { place, .. } | Self::Malformed { place, .. } = &mut self {
             place.file = file;
         }
