@@ -119,7 +119,7 @@ impl Clock {
 }
 
 /// Returns the whole part and the [fraction](Foreign::fraction) of a time. It is a number, a number in a string, or a date as in
-/// RFC 3339, which becomes nanoseconds since 1970.
+/// RFC 3339, which becomes nanoseconds since 1970. A date without a zone is taken as UTC.
 pub(super) fn time(datum: &Datum) -> (Option<i64>, u32) {
     match datum {
         Datum::Float(x) if x.is_finite() && *x >= 0.0 => {
@@ -128,7 +128,8 @@ pub(super) fn time(datum: &Datum) -> (Option<i64>, u32) {
         }
         Datum::Text(text) => {
             let date = || {
-                chrono::DateTime::parse_from_rfc3339(text)
+                let date = text.parse::<chrono::DateTime<chrono::FixedOffset>>();
+                date.or_else(|_| format!("{text}Z").parse())
                     .ok()?
                     .timestamp_nanos_opt()
             };
@@ -143,8 +144,9 @@ pub(super) fn time(datum: &Datum) -> (Option<i64>, u32) {
 }
 
 /// Converts the time of an op to nanoseconds. If the history begins at a date, its times count from `earliest`.
-pub(super) fn convert(op: &mut Foreign, unit: Unit, earliest: Option<i64>) {
-    if unit == Nanoseconds {
+/// Nanoseconds stay as they are, unless `earliest` `is_of_all` ops.
+pub(super) fn convert(op: &mut Foreign, unit: Unit, earliest: Option<i64>, is_of_all: bool) {
+    if unit == Nanoseconds && !is_of_all {
         return;
     }
     let zero = earliest.filter(|time| unit.is_date(*time)).unwrap_or(0);
