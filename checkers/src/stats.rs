@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use history::Status;
+use history::{Status, ops::Anything};
 
 use crate::{Cause, Classified, Evidence, TableChecker, Verdict};
 
@@ -44,6 +44,8 @@ impl TableChecker for Stats {
         }
         let never: Vec<String> = kinds
             .iter()
+            // It is recorded only when it fails.
+            .filter(|(kind, _)| **kind != Anything::NEXT)
             .filter(|(_, counts)| counts[0] == 0 && counts.iter().sum::<u64>() >= FEW)
             .map(|(kind, [_, fail, info])| format!("{kind} ({fail} fail, {info} info)"))
             .collect();

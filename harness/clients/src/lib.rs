@@ -28,7 +28,7 @@ use std::{
     time::Duration,
 };
 
-use checkers::{online::SoFar, sieve::WindowedCheck};
+use checkers::{online::{OnlineChecker, SoFar}, sieve::WindowedCheck};
 use control::Node;
 use exit::Failure;
 use generator::{Boxed, GeneratorExt as _, Seed, Workers};
@@ -248,11 +248,22 @@ pub trait WorkloadRunner: Send + Sync {
 }
 
 /// Implements [`WorkloadRunner`] for the workload `W`.
-pub struct Of<W>(PhantomData<fn() -> W>);
+pub struct Of<W> {
+    name: &'static str,
+    workload: PhantomData<fn() -> W>,
+}
 
-impl<W> Of<W> {
-    /// The only value of this type.
-    pub const THIS: Self = Self(PhantomData);
+impl<W: Workload> Of<W> {
+    /// The workload under its own name.
+    pub const THIS: Self = Self::named(W::NAME);
+
+    /// Returns the workload under the name that a user has given it.
+    pub const fn named(name: &'static str) -> Self {
+        Self {
+            name,
+            workload: PhantomData,
+        }
+    }
 }
 
 impl<W: Workload> WorkloadRunner for Of<W> {
@@ -279,7 +290,7 @@ impl<W: Workload> WorkloadRunner for Of<W> {
     }
 
     fn is_served_by(&self, service: &Service) -> bool {
-        service.client_factory::<W>().is_some()
+        service.client_factory_as::<W>(self.name).is_some()
     }
 
     fn prepare(
@@ -289,11 +300,11 @@ impl<W: Workload> WorkloadRunner for Of<W> {
         nodes: &[Node],
         time: Duration,
     ) -> Result<Lacks, Failure> {
-        let factory = service.client_factory::<W>();
-        let factory = factory.ok_or_else(|| unserved(service, W::NAME))?;
+        let factory = service.client_factory_as::<W>(self.name);
+        let factory = factory.ok_or_else(|| unserved(service, self.name))?;
         let settings: W::Settings = settings.of::<W>();
         let preparation = Preparation {
-            workload: W::NAME,
+            workload: self.name,
             // If the workload needs background work, such as jobs, starting that work may take as long as recovering from a fault.
             within: match W::AT_WORK {
                 Some(_) => time.max(service.failings().recovers_within),
@@ -306,8 +317,15 @@ impl<W: Workload> WorkloadRunner for Of<W> {
     }
 
     fn open(&self, setup: Setup<'_>) -> Result<Box<dyn ClientPool>, Failure> {
-        let factory = setup.service.client_factory::<W>();
-        let factory = factory.ok_or_else(|| unserved(setup.service, W::NAME))?;
+        self.open_watched(setup, None)
+    }
+}
+
+impl<W: Workload> Of<W> {
+    /// Creates the clients. `watch` takes the place of the workload's live check.
+    pub fn open_watched(&self, setup: Setup<'_>, watch: Option<Box<dyn OnlineChecker<W::Op>>>) -> Result<Box<dyn ClientPool>, Failure> {
+        let factory = setup.service.client_factory_as::<W>(self.name);
+        let factory = factory.ok_or_else(|| unserved(setup.service, self.name))?;
         let conditions = Conditions {
             seed: setup.seed,
             clients: setup.workers(),
@@ -322,18 +340,19 @@ impl<W: Workload> WorkloadRunner for Of<W> {
         let mut load = anew().ok_or_else(|| {
             Failure::usage(format!(
                 "the workload {} can only be checked, not run",
-                W::NAME
+                self.name
             ))
         })?;
         // The workload's own live check is valid only for the default consistency level. Drop it for all other levels.
         load.watch = load
             .watch
             .filter(|_| W::expects().first() == Some(&setup.expect));
+        load.watch = watch.or(load.watch);
         // If the workload's own live check is missing or was dropped, use a slower one: repeatedly run the normal checkers on the
         // history recorded so far.
         if load.watch.is_none() && !W::ONLY_AT_THE_END.contains(&setup.expect) {
             let expect = setup.expect.to_owned();
-            load.watch = Some(Box::new(SoFar::new(W::NAME, move |history| {
+            load.watch = Some(Box::new(SoFar::new(self.name, move |history| {
                 windowed::checkers::<W>(history, &expect)
             })));
         }

@@ -10,6 +10,11 @@ use workloads::{Settings as _, Workload};
 pub struct Settings(Arc<dyn Any + Send + Sync>);
 
 impl Settings {
+    /// Hides the type of a workload's settings.
+    pub fn new(settings: impl workloads::Settings) -> Self {
+        Self(Arc::new(settings))
+    }
+
     /// Returns the settings in `W`'s own type. If the settings have a different type, returns the defaults of `W`.
     pub fn of<W: Workload>(&self) -> W::Settings {
         let own = self.0.downcast_ref::<W::Settings>();

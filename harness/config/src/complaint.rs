@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use files::passwords;
+use workloads::{Registers, Workload as _, own::HOW_TO_DECLARE};
 
 use super::{url::NOT_SHOWN, values::SECRET};
 
@@ -118,8 +119,15 @@ pub(super) fn said(message: &str) -> String {
             .filter(|(distance, k)| *distance <= 1 + k.len() / 4)
             .min();
         let hint = nearest.map_or_else(String::new, |(_, k)| format!("; did you mean `{k}`?"));
+        // The list is one of workloads, or of their functions.
+        let is_of_calls = there.contains(&Registers::NAME)
+            || before.rsplit(": ").nth(1).is_some_and(|it| it.starts_with("ops.") && it.matches('.').count() == 1 && !there.contains(&"get"));
+        let advice = match is_of_calls && nearest.is_none() {
+            true => format!("\n{HOW_TO_DECLARE}"),
+            false => String::new(),
+        };
         return format!(
-            "{before}unknown {ours} `{word}`{hint}\n{ours}s here: {}",
+            "{before}unknown {ours} `{word}`{hint}\n{ours}s here: {}{advice}",
             there.join(", ")
         );
     }

@@ -90,7 +90,7 @@ pub(super) fn workloads_in<E: de::Error>(text: &str) -> Result<Vec<&'static str>
     for word in words_in(text) {
         let named = analysis::named(word).ok().filter(|it| it.is_driven());
         let name = named
-            .ok_or_else(|| E::unknown_variant(word, analysis::driven()))?
+            .ok_or_else(|| E::unknown_variant(word, analysis::runnable()))?
             .name;
         if all.contains(&name) {
             return Err(E::custom(format!("{name} appears twice")));
@@ -127,7 +127,7 @@ impl<'de> Deserialize<'de> for Workloads {
             }
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Workloads, A::Error> {
                 let mut all = BTreeMap::new();
-                let names = || OneOf(analysis::driven());
+                let names = || OneOf(analysis::runnable());
                 while let Some(name) = map.next_key_seed(names())? {
                     all.insert(name, map.next_value_seed(Own(name))?);
                 }
@@ -181,7 +181,7 @@ impl<'de> Deserialize<'de> for Expect {
             }
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Expect, A::Error> {
                 let mut all = BTreeMap::new();
-                let names = || OneOf(analysis::driven());
+                let names = || OneOf(analysis::runnable());
                 while let Some(name) = map.next_key_seed(names())? {
                     let subject = analysis::named(name).map_err(A::Error::custom)?;
                     all.insert(name, map.next_value_seed(LevelOf(subject))?);

@@ -1,12 +1,6 @@
 //! A database system that schism can test, together with the clients for each supported workload.
 
-use std::{
-    any::{Any, TypeId},
-    collections::BTreeMap,
-    fmt,
-    sync::Arc,
-    time::Duration,
-};
+use std::{any::Any, collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
 use checkers::Cause;
 use control::{Node, System};
@@ -25,7 +19,7 @@ use crate::{Caveat, FailurePolicy, Login, WorkloadClient};
 /// ```
 pub struct Service {
     system: Arc<dyn System>,
-    entries: BTreeMap<TypeId, WorkloadEntry>,
+    entries: BTreeMap<&'static str, WorkloadEntry>,
     caveats: Vec<Caveat>,
     /// The texts of `caveats`.
     caveat_texts: Vec<String>,
@@ -55,7 +49,6 @@ pub trait Connector: Clone + Send + Sync + 'static {
 
 /// The clients for one workload, with the workload's type erased.
 struct WorkloadEntry {
-    workload: &'static str,
     promise: Option<&'static str>,
     /// A [`ClientFactory`] of the workload.
     factory: Box<dyn Any + Send + Sync>,
@@ -140,8 +133,20 @@ impl Service {
     /// Adds support for a workload. `connect` opens a client for one node. An error from `connect` means that no operation was
     /// sent.
     #[must_use]
-    pub fn serves<W, C, F>(
+    pub fn serves<W, C, F>(self, connect: impl Fn(Node) -> F + Clone + Send + Sync + 'static) -> Self
+    where
+        W: Workload,
+        C: WorkloadClient<W>,
+        F: Future<Output = Result<C, String>> + Send + 'static,
+    {
+        self.serves_as::<W, C, F>(W::NAME, connect)
+    }
+
+    /// Does the same for a workload that has its name from the user.
+    #[must_use]
+    pub fn serves_as<W, C, F>(
         mut self,
+        name: &'static str,
         connect: impl Fn(Node) -> F + Clone + Send + Sync + 'static,
     ) -> Self
     where
@@ -168,7 +173,6 @@ impl Service {
             Box::pin(async move { client.await?.prepare(&settings).await })
         });
         let entry = WorkloadEntry {
-            workload: W::NAME,
             promise: None,
             factory: Box::new(ClientFactory::<W> {
                 clients,
@@ -176,7 +180,7 @@ impl Service {
                 catch_up,
             }),
         };
-        self.entries.insert(TypeId::of::<W>(), entry);
+        self.entries.insert(name, entry);
         self
     }
 
@@ -188,7 +192,7 @@ impl Service {
     #[must_use]
     pub fn promising<W: Workload>(mut self, promise: &str) -> Self {
         let known = W::expects().into_iter().find(|known| *known == promise);
-        let entry = self.entries.get_mut(&TypeId::of::<W>());
+        let entry = self.entries.get_mut(W::NAME);
         let entry = entry.expect("`serves` must be called before `promising`");
         entry.promise = Some(known.expect("the promise must be in `W::expects()`"));
         self
@@ -257,8 +261,8 @@ impl Service {
 
     /// Takes the promises, caveats and warnings of a service that was made later for the same servers.
     pub fn learn(&mut self, later: Self) {
-        for entry in self.entries.values_mut() {
-            entry.promise = later.promise(entry.workload);
+        for (workload, entry) in &mut self.entries {
+            entry.promise = later.promise(workload);
         }
         (self.caveats, self.caveat_texts, self.warnings) =
             (later.caveats, later.caveat_texts, later.warnings);
@@ -326,23 +330,22 @@ impl Service {
 
     /// Returns the names of the workloads that the system serves, in alphabetical order.
     pub fn workloads(&self) -> Vec<&'static str> {
-        let mut names: Vec<&str> = self.entries.values().map(|entry| entry.workload).collect();
-        names.sort_unstable();
-        names
+        self.entries.keys().copied().collect()
     }
 
     /// Returns the clients for a workload; `None` if the system does not serve it.
     pub fn client_factory<W: Workload>(&self) -> Option<&ClientFactory<W>> {
-        self.entries.get(&TypeId::of::<W>())?.factory.downcast_ref()
+        self.client_factory_as(W::NAME)
+    }
+
+    /// Does the same for a workload that has its name from the user.
+    pub fn client_factory_as<W: Workload>(&self, name: &str) -> Option<&ClientFactory<W>> {
+        self.entries.get(name)?.factory.downcast_ref()
     }
 
     /// Returns the promise for the workload with this name, if one was set.
     pub fn promise(&self, workload: &str) -> Option<&'static str> {
-        let entry = self
-            .entries
-            .values()
-            .find(|entry| entry.workload == workload);
-        entry?.promise
+        self.entries.get(workload)?.promise
     }
 
     /// Returns the information that the reader of a report must know before blaming the system for an error.

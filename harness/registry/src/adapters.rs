@@ -18,7 +18,16 @@ fn known() -> MutexGuard<'static, Vec<Known>> {
 }
 
 /// Returns the entry of the adapter in this file, or `None` if the file cannot be read or has a mistake.
+/// From then on, the names of the workloads that it declares stand for those.
 pub(super) fn entry(path: &Path) -> Option<&'static RegisteredTarget> {
+    let entry = read(path)?;
+    for workload in entry.file?.declared() {
+        analysis::declared::add(workload.name, workload.own?);
+    }
+    Some(entry)
+}
+
+fn read(path: &Path) -> Option<&'static RegisteredTarget> {
     let (whole, text) = (std::path::absolute(path).ok()?, std::fs::read(path).ok()?);
     let mut known = known();
     if let Some((.., entry)) = known.iter().find(|it| it.0 == whole && it.1 == text) {

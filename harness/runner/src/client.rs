@@ -18,6 +18,11 @@ pub trait Client<O: Operation>: Send + 'static {
     fn revision(&self) -> Option<i64> {
         None
     }
+    /// Returns the call that is recorded and made in place of this one, if the client chooses its calls itself. Choosing must not
+    /// change the system. After an error, nothing is sent, and the client is dropped.
+    fn choose<'a>(&'a mut self, _call: &'a O::Call) -> Option<Choice<'a, O>> {
+        None
+    }
 }
 
 /// The system under test. It opens the clients that connect to its nodes.
@@ -32,12 +37,17 @@ pub trait Target<O: Operation>: Send + Sync + 'static {
 /// A boxed future.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
+/// A call that a client is choosing.
+pub type Choice<'a, O> = BoxFuture<'a, Result<<O as Operation>::Call, String>>;
+
 /// The methods of a [`Client`] in a form that allows trait objects. Every client has them automatically.
 pub trait AnyClient<O: Operation>: Send {
     /// Performs one call, as [`Client::invoke`] does.
     fn invoke_boxed<'a>(&'a mut self, call: &'a O::Call) -> BoxFuture<'a, Outcome<O::Return>>;
     /// Returns the position of the last answer, as [`Client::revision`] does.
     fn last_revision(&self) -> Option<i64>;
+    /// Returns the call to make in place of this one, as [`Client::choose`] does.
+    fn choice<'a>(&'a mut self, call: &'a O::Call) -> Option<Choice<'a, O>>;
 }
 
 impl<O: Operation, C: Client<O>> AnyClient<O> for C {
@@ -46,6 +56,9 @@ impl<O: Operation, C: Client<O>> AnyClient<O> for C {
     }
     fn last_revision(&self) -> Option<i64> {
         self.revision()
+    }
+    fn choice<'a>(&'a mut self, call: &'a O::Call) -> Option<Choice<'a, O>> {
+        self.choose(call)
     }
 }
 
@@ -58,6 +71,9 @@ impl<O: Operation> Client<O> for BoxedClient<O> {
     }
     fn revision(&self) -> Option<i64> {
         self.0.last_revision()
+    }
+    fn choose<'a>(&'a mut self, call: &'a O::Call) -> Option<Choice<'a, O>> {
+        self.0.choice(call)
     }
 }
 

@@ -131,12 +131,15 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
     async fn perform(&mut self, job: Job<O>) -> Option<Outcome<O::Return>> {
         let Job {
             process,
-            call,
-            deadline,
+            mut call,
+            mut deadline,
             grace,
             stop,
         } = job;
-        let connected = self.connect(process, &stop).await;
+        let mut connected = self.connect(process, &stop).await;
+        if connected.is_ok() {
+            connected = self.choose(&mut call, &mut deadline).await;
+        }
         // What a client sends while it connects is no part of the call.
         receiver::take();
         if !self
@@ -209,6 +212,19 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
             },
         }?;
         self.client = Some((process, client));
+        Ok(())
+    }
+
+    /// Lets the client replace the call, and takes the time for that off the deadline. Returns the reason if it tries and fails.
+    async fn choose(&mut self, call: &mut O::Call, deadline: &mut Duration) -> Result<(), String> {
+        let (_, client) = self.client.as_mut().expect("`connect` opened a client");
+        let Some(choice) = client.choose(call) else {
+            return Ok(());
+        };
+        let (limit, began) = (*deadline, Instant::now());
+        let chosen = timeout(limit, caught(choice)).await;
+        *call = chosen.map_err(|_| format!("the client chose no call within {limit:?}"))???;
+        *deadline = limit.saturating_sub(began.elapsed());
         Ok(())
     }
 

@@ -99,6 +99,11 @@ impl Keys {
         }
     }
 
+    /// Returns whether a key is in use.
+    pub(crate) fn is_live(&self, key: &Key) -> bool {
+        self.live.iter().any(|live| Key::Int(live.key) == *key)
+    }
+
     fn wear(&mut self, place: usize) {
         self.live[place].left -= 1;
         if self.live[place].left == 0 {

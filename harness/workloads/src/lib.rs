@@ -14,6 +14,7 @@ mod levels;
 #[cfg(test)]
 mod long_runs;
 mod names;
+pub mod own;
 pub mod pace;
 pub mod read_all_nodes;
 pub mod reading;

@@ -1,7 +1,9 @@
 //! A call of any workload, in the untyped form that is passed to an adapter. (An adapter tells schism how to call a database.)
 //! The call has the same fields as in the journal, which records the history of a run.
 
-use history::{Codec, Fields, Key, Outcome, Reason, RegisterReturn};
+use std::any::Any;
+
+use history::{Codec, Fields, Key, Outcome, Reason, RegisterReturn, ops::{AnythingCall, Role}};
 use serde_json::{Value, json, value::RawValue};
 
 use crate::garbage::{self, Unreadable};
@@ -15,6 +17,8 @@ pub(crate) struct Call {
     pub(crate) key: Option<Key>,
     /// The argument of the call; null if it has none.
     pub(crate) value: Value,
+    /// The role of a call of a declared workload. Its function's name means nothing.
+    pub(crate) own: Option<Role>,
 }
 
 /// A call's request, its response, and the outcome that follows from them.
@@ -47,11 +51,16 @@ impl Call {
         let value = value.map_or(Value::Null, |text| {
             serde_json::from_str(&text).expect("a codec writes JSON")
         });
-        Self { f, key, value }
+        let own = (call as &dyn Any).downcast_ref::<AnythingCall>();
+        let own = own.map(|it| it.role);
+        Self { f, key, value, own }
     }
 
     /// Returns whether the call changes nothing. After any error, a read-only call can safely be recorded as `fail`.
     pub(crate) fn only_reads(&self) -> bool {
+        if let Some(role) = self.own {
+            return role == Role::Observes;
+        }
         let reads = |step: &Value| step.get(0) == Some(&json!("r"));
         match self.f {
             "read" | "strong-read" | "refresh" | "learn" | "leader" | "poll" | "assign"

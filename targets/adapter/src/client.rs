@@ -2,6 +2,7 @@
 //! user, that knows how to call the database.
 
 use std::{
+    any::Any,
     collections::BTreeMap,
     path::PathBuf,
     sync::{Arc, OnceLock},
@@ -9,16 +10,17 @@ use std::{
 };
 
 use control::{Node, System};
-use history::{Codec, Key, Outcome, RegisterCall, RegisterReturn};
+use futures::future::BoxFuture;
+use history::{Codec, Key, Outcome, RegisterCall, RegisterReturn, ops::Anything};
 use kit::{Client, Lacks, Service, Target, WorkloadClient};
-use workloads::Workload;
+use workloads::{Workload, own::Own};
 
 use crate::{
     AdapterFile, Address, Means,
     call::{Asked, Call, Reading},
     garbage::Unreadable,
     http::{Herald, HttpClient},
-    json_workload,
+    json_workload::JsonWorkload,
     stdio::{Opening, READY, StdioClient},
 };
 
@@ -207,6 +209,7 @@ impl AdapterTarget {
             nodes: &self.addresses,
             workload,
             space: &self.space,
+            declared: self.file.declared(),
             options: &self.file.shared["options"],
             deadline: self.deadline,
             complaints: match workload {
@@ -226,7 +229,7 @@ impl AdapterTarget {
         let (name, at) = self.addresses.first_key_value().ok_or("no such node")?;
         let program = self.program(&Node::new(name, &at.host), None).await?;
         let served = program.workloads();
-        let known = json_workload::all().iter().map(|w| w.name);
+        let known = self.file.known_workloads().map(|w| w.name);
         Ok(known.filter(|name| served.contains(name)).collect())
     }
 
@@ -249,24 +252,33 @@ impl AdapterTarget {
         macro_rules! serve {
             ($($workload:ident),*) => {$(
                 if is_served(workloads::$workload::NAME) {
-                    service = self.serves::<workloads::$workload>(service);
+                    service = self.serves::<workloads::$workload>(service, workloads::$workload::NAME);
                 }
             )*};
         }
         workloads::every_workload!(serve);
+        for JsonWorkload { name, .. } in self.file.declared() {
+            service = match is_served(name) {
+                true => self.serves::<Own>(service, name),
+                false => service.withholding(name, format!(
+                    "{}: its program does not list the workload {name}; it must answer `hello` with {{\"ready\":{{\"v\":2,\"ops\":[\"{name}\"]}}}}",
+                    self.file.name
+                )),
+            };
+        }
         service
     }
 
-    fn serves<W: Workload>(&self, service: Service) -> Service {
-        if let Some(why) = self.file.refusal(W::NAME, self.first_key != 0) {
-            return service.withholding(W::NAME, why);
+    fn serves<W: Workload>(&self, service: Service, name: &'static str) -> Service {
+        if let Some(why) = self.file.refusal(name, self.first_key != 0) {
+            return service.withholding(name, why);
         }
-        let target = self.of(W::NAME);
-        let service = service.serves::<W, _, _>(move |node: Node| {
+        let target = self.of(name);
+        let service = service.serves_as::<W, _, _>(name, move |node: Node| {
             let target = target.clone();
-            async move { target.open_for(&node, W::NAME).await }
+            async move { target.open_for(&node, name).await }
         });
-        match self.file.promises.get(W::NAME) {
+        match self.file.promises.get(name) {
             Some(promise) => service.promising::<W>(promise),
             None => service,
         }
@@ -360,6 +372,15 @@ fn shift(call: &mut Call, by: i64) {
 impl<O: Codec> Client<O> for AdapterClient {
     async fn invoke(&mut self, call: &O::Call) -> Outcome<O::Return> {
         self.call::<O>(call).await.outcome
+    }
+
+    fn choose<'a>(&'a mut self, call: &'a O::Call) -> Option<BoxFuture<'a, Result<O::Call, String>>> {
+        let program = self.program().filter(|_| O::name(call) == Anything::NEXT)?;
+        Some(Box::pin(async move {
+            let chosen: Box<dyn Any> = Box::new(program.choose(&Call::of::<O>(call)).await?);
+            let chosen = chosen.downcast();
+            Ok(*chosen.expect("only a declared workload asks for the next call"))
+        }))
     }
 }
 

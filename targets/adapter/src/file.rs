@@ -27,13 +27,15 @@ use kit::{Release, Software, Timers};
 use serde::{Deserialize, Deserializer, de};
 use serde_json::{Value, json};
 use serde_yaml::Mapping;
+use workloads::own::{Declaration, HOW_TO_DECLARE};
 
 use crate::{
     Address, Declared, DriverRef, Launch, Ops, Outcomes,
+    declared::OwnWorkloads,
     driver_ref::Rules,
     health::{Checked, DigestCommand, Health, Pattern},
     jinja::{self, Script},
-    json_workload::JsonWorkload,
+    json_workload::{self, JsonWorkload},
     library,
     operations::{ChoreSection, MembershipSection, Operations},
     options::Options,
@@ -93,6 +95,7 @@ struct Written {
     software: Option<&'static Software>,
     safe: String,
     workload: Option<&'static JsonWorkload>,
+    own: OwnWorkloads,
     sources: Vec<PathBuf>,
 }
 
@@ -141,8 +144,12 @@ pub(crate) struct Section {
     adapter: Name,
     /// The port on which nodes serve clients. Needed with `ops` or `launch`.
     port: Option<u16>,
-    /// The workload of a run that names none. Default: `register`. A hunt tries all that the adapter serves.
+    /// The workload of a run that names none. Default: the first of `workloads` by name, or else `register`. A hunt tries all that the
+    /// adapter serves.
     workload: Option<String>,
+    /// Workloads of your own, by name.
+    #[serde(default)]
+    workloads: BTreeMap<String, Declaration>,
     /// The HTTP request for each function, such as `read`, directly or under the name of its workload.
     ops: Option<Ops>,
     /// Which answers to these requests mean `ok`, `fail` and `info`; or what the errors of a `client` mean.
@@ -308,6 +315,20 @@ impl Section {
         self.roles.settle(&mut self.launch, dir)
     }
 
+    /// Takes the declared workloads, and gives them their requests.
+    fn declare(&mut self, dir: &Path) -> Result<OwnWorkloads, Mistake> {
+        let section = std::mem::take(&mut self.workloads);
+        let own = OwnWorkloads::of(section, dir, self.stdio.is_some())?;
+        if self.client.is_some() && !own.all.is_empty() {
+            let why = "a built-in `client` cannot make calls of your own; use `ops` or `stdio`";
+            return Err((vec!["workloads".to_owned()], why.to_owned()));
+        }
+        if let Some(ops) = &mut self.ops {
+            ops.declare(&own.all)?;
+        }
+        Ok(own)
+    }
+
     /// Refuses keys that would have no effect.
     fn check(&self) -> Result<(), String> {
         let by_command = matches!(self.primary, Some(Primary(Asking::Command(_))));
@@ -378,7 +399,8 @@ impl AdapterFile {
             }
         };
         section.settle_roles(&dir).map_err(placed)?;
-        let file = Self::of((section, calls, meanings), path, dir)
+        let own = section.declare(&dir).map_err(placed)?;
+        let file = Self::of((section, calls, meanings), own, path, dir)
             .map_err(|why| BadAdapter::Nonsense(path.to_owned(), why))?;
         Plan::try_roles(&file).map_err(placed)?;
         Ok(file)
@@ -418,6 +440,7 @@ impl AdapterFile {
 
     fn of(
         (mut said, calls, meanings): (Section, Calls, Meanings),
+        own: OwnWorkloads,
         path: &Path,
         dir: PathBuf,
     ) -> Result<Self, String> {
@@ -463,8 +486,8 @@ impl AdapterFile {
             software = Some(release::software(name, launch, section, said.tiny)?);
         }
         let named = |name: String| {
-            JsonWorkload::named(&name).ok_or(format!(
-                "workload: there is no {name:?}; `schism list workloads` shows all"
+            own.named(&name).ok_or(format!(
+                "workload: there is no {name:?}; `schism list workloads` shows all; {HOW_TO_DECLARE}"
             ))
         };
         if !said.timers.is_empty() && said.options.0.contains_key(Timers::OPTION.0) {
@@ -475,7 +498,8 @@ impl AdapterFile {
         let written = Written {
             path: path.to_owned(),
             timers: release::timers(said.timers).map_err(|why| format!("timers: {why}"))?,
-            workload: said.workload.map(named).transpose()?,
+            workload: said.workload.map(named).transpose()?.or(own.all.first().copied()),
+            own,
             options: said.options,
             calls,
             is_library,
@@ -581,7 +605,9 @@ impl AdapterFile {
         let variables = json!({ "options": written.options.values(chosen)?, "settings": settings });
         match &mut file.means {
             Means::Http { ops, .. } => {
-                if let Some(filled) = filled("ops", &written.calls.ops, &variables)? {
+                if let Some(mut filled) = filled::<Ops>("ops", &written.calls.ops, &variables)? {
+                    let declared = filled.declare(&written.own.all);
+                    declared.map_err(|(keys, why)| format!("{}: {why}", keys.join(".")))?;
                     *ops = Arc::new(filled);
                 }
             }
@@ -630,19 +656,36 @@ impl AdapterFile {
         self.written.workload.map(|it| it.name)
     }
 
+    /// Returns the workloads that the file declares.
+    pub fn declared(&self) -> &[&'static JsonWorkload] {
+        &self.written.own.all
+    }
+
+    /// Returns the built-in workloads, and then those that the file declares.
+    pub fn known_workloads(&self) -> impl Iterator<Item = &'static JsonWorkload> {
+        let built_in = json_workload::all().iter();
+        built_in.chain(self.declared().iter().copied())
+    }
+
+    /// Returns the one of them that has this name.
+    pub fn workload_named(&self, name: &str) -> Option<&'static JsonWorkload> {
+        self.written.own.named(name)
+    }
+
     /// Returns the setups in which the database keeps its promises, like [`kit::Product::SAFE`].
     pub fn safe(&self) -> &str {
         &self.written.safe
     }
 
-    /// Returns the files and folders that `sources` and `launch.files` name, as they are written.
+    /// Returns the files and folders that `sources`, `workloads` and `launch.files` name, as they are written.
     pub fn sources(&self) -> impl Iterator<Item = &PathBuf> {
         let sent = self
             .launch
             .iter()
             .chain(self.roles.launches().skip(1))
             .flat_map(|launch| launch.files.sources());
-        self.written.sources.iter().chain(sent)
+        let written = &self.written;
+        written.sources.iter().chain(&written.own.files).chain(sent)
     }
 
     /// Returns the default address of a node.

@@ -5,7 +5,7 @@ mod transaction;
 use std::{sync::Arc, time::Duration};
 
 use history::{Key, Outcome, Reason};
-use reqwest::header::HeaderMap;
+use reqwest::{Method, header::HeaderMap};
 use serde_json::{Value, json};
 use tokio::{net::TcpStream, time::timeout};
 
@@ -126,6 +126,7 @@ impl HttpClient {
             f: PREPARE,
             key: None,
             value: settings.clone(),
+            own: None,
         };
         if let Some(request) = self.functions.get(PREPARE) {
             self.create(request, &call).await?;
@@ -216,7 +217,7 @@ impl HttpClient {
             Value::Object(members) => {
                 places.extend(members.iter().map(|(name, v)| (name.as_str(), v.clone())));
             }
-            Value::Array(both) if call.f == "cas" => {
+            Value::Array(both) if call.f == "cas" && call.own.is_none() => {
                 places.extend(["from", "to"].into_iter().zip(both.iter().cloned()));
             }
             _ => {}
@@ -308,6 +309,10 @@ impl HttpClient {
             return (Outcome::Ok(Value::Null), format!("absent: {symptom}"));
         }
         if request.mismatch.contain(symptom, body) {
+            // For the user's model, a refusal is a result.
+            if call.own.is_some() {
+                return (Outcome::Ok(false.into()), format!("mismatch: {symptom}"));
+            }
             let reason = match call.f {
                 "cas" => Reason::new(CAS_MISMATCH.name),
                 _ => Reason::with_detail(REFUSED.name, &detail),
@@ -319,7 +324,7 @@ impl HttpClient {
         let reads = call.only_reads();
         let outcome = match (verdict, answer) {
             (Verdict::Ok, Answer::Whole { too_long: true, .. })
-                if call.tells() || request.value.is_some() =>
+                if tells(request, call) || request.value.is_some() =>
             {
                 let why = format!("the answer is longer than {} MiB", LIMIT >> 20);
                 return (garbage::strange(call, &why), format!("{rule}, but {why}"));
@@ -335,7 +340,7 @@ impl HttpClient {
                     return (outcome, format!("{rule}, but {why}"));
                 }
             },
-            (Verdict::Ok, Answer::None(..)) if !call.tells() => Outcome::Ok(Value::Null),
+            (Verdict::Ok, Answer::None(..)) if !tells(request, call) => Outcome::Ok(done(request, call)),
             // The file's rules say that the call happened. But the call should return a value, and no answer with that value
             // arrived.
             (Verdict::Ok, Answer::None(..)) if !reads => Outcome::Info(reason),
@@ -390,6 +395,23 @@ struct Unread {
     is_parsed: bool,
 }
 
+/// Returns whether a successful answer contains a value. For a declared function, its request says so.
+fn tells(request: &Request, call: &Call) -> bool {
+    if call.own.is_none() {
+        return call.tells();
+    }
+    let fetches = request.method == Method::GET || !request.absent.0.is_empty();
+    request.value.is_some() || fetches && request.mismatch.0.is_empty()
+}
+
+/// Returns the result of a call whose answer contains no value: true if it is a declared function that could have been refused.
+fn done(request: &Request, call: &Call) -> Value {
+    match call.own.is_some() && !request.mismatch.0.is_empty() {
+        true => true.into(),
+        false => Value::Null,
+    }
+}
+
 /// Finds the value in an answer. Returns null if calls of this kind return no value, or if the answer says that there is no
 /// value.
 fn value_in(request: &Request, call: &Call, text: &str) -> Result<Value, Unread> {
@@ -399,7 +421,9 @@ fn value_in(request: &Request, call: &Call, text: &str) -> Result<Value, Unread>
         // a null that is found at a path means "no value".
         let text = text.trim();
         return match serde_json::from_str(text) {
-            _ if !call.tells() => Ok(Value::Null),
+            _ if !tells(request, call) => Ok(done(request, call)),
+            Ok(value) if call.own.is_some() => Ok(value),
+            Err(_) if call.own.is_some() && text.is_empty() => Ok(text.into()),
             // A proxy may send its own page with the status 200, and may cut a document off.
             Err(_) if text.is_empty() || text.starts_with(['<', '{', '[', '"']) => Err(unread(
                 false,

@@ -6,8 +6,8 @@ use std::sync::OnceLock;
 use futures::future::{BoxFuture, FutureExt as _};
 use history::{Codec, Key, Outcome};
 use kit::{Lacks, WorkloadClient};
-use serde_json::Value;
-use workloads::Workload;
+use serde_json::{Value, json};
+use workloads::{Workload, own::{Declaration, Own}};
 
 use crate::{
     AdapterClient,
@@ -41,6 +41,8 @@ pub struct JsonWorkload {
     pub functions: &'static [&'static str],
     /// Returns the properties that a system can promise.
     pub(crate) expects: fn() -> Vec<&'static str>,
+    /// What the adapter's file says about it, if the workload is the user's own.
+    pub own: Option<&'static Declaration>,
     settings: fn() -> Value,
     ask: Ask,
     prepare: Prepare,
@@ -62,6 +64,7 @@ impl JsonWorkload {
             about: W::ABOUT,
             functions: W::FUNCTIONS,
             expects: W::expects,
+            own: None,
             settings: || {
                 let usual = serde_json::to_value(W::Settings::default());
                 usual.expect("settings can be converted to JSON")
@@ -71,7 +74,19 @@ impl JsonWorkload {
         }
     }
 
-    /// Returns the workload with this name.
+    /// Returns a workload that an adapter's file declares. It lives as long as the program, like the built-in ones.
+    pub(crate) fn declared(name: String, declaration: Declaration) -> &'static Self {
+        let own: &'static Declaration = Box::leak(Box::new(declaration));
+        let functions = own.calls.iter().flat_map(|it| it.functions());
+        Box::leak(Box::new(Self {
+            name: name.leak(),
+            functions: Vec::from_iter(functions.map(|it| it.0)).leak(),
+            own: Some(own),
+            ..Self::of::<Own>()
+        }))
+    }
+
+    /// Returns the built-in workload with this name.
     pub fn named(name: &str) -> Option<&'static Self> {
         let is_it = |spoken: &&Self| spoken.name == name || spoken.also.contains(&name);
         all().iter().find(is_it)
@@ -79,7 +94,7 @@ impl JsonWorkload {
 
     /// Returns the default settings of the workload.
     pub fn settings(&self) -> Value {
-        (self.settings)()
+        self.own.map_or_else(self.settings, |it| json!(it.settings()))
     }
 
     /// Returns the functions that a database must have for this workload.
@@ -163,7 +178,7 @@ macro_rules! spoken {
     ($($workload:ident),*) => { &[$(JsonWorkload::of::<workloads::$workload>()),*] };
 }
 
-/// Returns all workloads, in the order of [`workloads::every_workload!`].
+/// Returns all built-in workloads, in the order of [`workloads::every_workload!`].
 pub fn all() -> &'static [JsonWorkload] {
     static ALL: &[JsonWorkload] = workloads::every_workload!(spoken);
     ALL

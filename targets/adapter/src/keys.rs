@@ -11,6 +11,8 @@ pub fn keys() -> Vec<(&'static str, Keys)> {
             "transaction",
             Keys::of::<crate::ops::transaction::Section>(),
         ),
+        ("A workload", Keys::of::<workloads::own::Declaration>()),
+        ("A function", Keys::of::<workloads::own::Function>()),
         ("outcomes", Keys::of::<crate::rules::OutcomesSection>()),
         (
             "outcomes beside client",

@@ -16,6 +16,7 @@ mod call;
 mod client;
 pub mod conformance;
 mod contained;
+mod declared;
 mod driver_ref;
 mod errors;
 mod file;

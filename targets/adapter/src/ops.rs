@@ -12,6 +12,7 @@
 //!     read: { get: "/counters/{key}", value: "$.sum" }
 //! ```
 
+mod own;
 pub(crate) mod transaction;
 
 use std::{collections::BTreeMap, fmt};
@@ -62,6 +63,10 @@ pub struct Ops {
     functions: BTreeMap<&'static str, Functions>,
     /// The requests of `transaction`, for the workloads that have this key.
     transactions: BTreeMap<&'static str, Functions>,
+    /// The entries that no built-in workload has, until [`declare`](Self::declare) takes them.
+    others: BTreeMap<String, serde_yaml::Value>,
+    /// The workloads that took them.
+    declared: Vec<&'static JsonWorkload>,
 }
 
 /// The requests of a workload, by function.
@@ -72,7 +77,13 @@ impl Ops {
     pub(crate) fn workloads(&self) -> Vec<&'static str> {
         let is_there = |w: &&JsonWorkload| self.functions.contains_key(w.name);
         let there = json_workload::all().iter().filter(is_there);
+        let there = there.chain(self.declared.iter().copied());
         there.map(|w| w.name).collect()
+    }
+
+    /// Returns whether the adapter's file declares this workload.
+    pub(crate) fn is_declared(&self, workload: &str) -> bool {
+        self.declared.iter().any(|it| it.name == workload)
     }
 
     /// Returns the requests of a workload.
@@ -153,6 +164,7 @@ impl<'de> Visitor<'de> for Both {
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Ops, A::Error> {
         let mut plain = Plain::default();
         let (mut all, mut transactions) = (BTreeMap::new(), BTreeMap::new());
+        let mut others = BTreeMap::new();
         while let Some(name) = map.next_key::<String>()? {
             if let Some(workload) = JsonWorkload::named(&name) {
                 let (functions, steps) = map.next_value_seed(Under(workload))?;
@@ -166,7 +178,16 @@ impl<'de> Visitor<'de> for Both {
                 return Err(de::Error::custom(MISPLACED));
             }
             let known = json_workload::names().iter().find(|known| **known == name);
-            let f = known.ok_or_else(|| de::Error::unknown_field(&name, json_workload::names()))?;
+            let Some(f) = known else {
+                let entry = map.next_value()?;
+                if !own::has_requests(&entry) {
+                    return Err(de::Error::unknown_field(&name, json_workload::names()));
+                }
+                if others.insert(name.clone(), entry).is_some() {
+                    return Err(duplicate(&name));
+                }
+                continue;
+            };
             let is_new = match *f {
                 PREPARE => plain.prepare.replace(map.next_value()?).is_none(),
                 f => {
@@ -182,6 +203,8 @@ impl<'de> Visitor<'de> for Both {
         Ok(Ops {
             functions: all,
             transactions,
+            others,
+            declared: Vec::new(),
         })
     }
 }

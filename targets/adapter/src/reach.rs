@@ -21,15 +21,19 @@ impl Ops {
 
     /// Returns whether the server has only one object for a workload, because a request does not say which key it means.
     pub(crate) fn has_one_object(&self, workload: &str) -> bool {
-        ONE_WILL_DO.contains(&workload) && self.calls(workload).any(|it| !it.1.has("key"))
+        match self.is_declared(workload) {
+            true => !self.calls(workload).any(|it| it.1.has("key")),
+            false => ONE_WILL_DO.contains(&workload) && self.calls(workload).any(|it| !it.1.has("key")),
+        }
     }
 
     /// Returns the functions of a workload whose requests may reach data that is not the run's.
     fn unconfined(&self, workload: &str) -> Vec<&'static str> {
-        let has_keys = ONE_WILL_DO.contains(&workload) || MANY.contains(&workload);
+        let is_declared = self.is_declared(workload);
+        let has_keys = ONE_WILL_DO.contains(&workload) || MANY.contains(&workload) || is_declared;
         let is_open = |(f, request): &(&&'static str, &Request)| {
             let by_key = has_keys && **f != PREPARE && request.has("key");
-            !(by_key || request.has("space") || WITHOUT_DATA.contains(f))
+            !(by_key || request.has("space") || WITHOUT_DATA.contains(f) && !is_declared)
         };
         // The keys of a transaction are the same in every run. Its `begin` may choose the space for all steps.
         let steps = self.transaction(workload);

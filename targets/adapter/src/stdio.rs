@@ -24,6 +24,13 @@
 //! ← {"id":3,"fail":"mismatch"}
 //! ```
 //!
+//! For a workload with `calls: program`, the program is asked before each call which one it should be:
+//!
+//! ```text
+//! → {"id":4,"f":"next","key":3,"value":{"seed":7,"read":false,"final":false},"deadline_ms":5000}
+//! ← {"id":4,"ok":{"f":"book","value":41}}
+//! ```
+//!
 //! In both versions, the reply `{"id":2,"corrupt":"4x2"}` says that the call met a stored value which no client could have written.
 //! Any reply may name the node that got the call, by its name or by its entry in `nodes`: `{"id":2,"ok":93,"node":"10.0.0.2:7000"}`.
 //!
@@ -42,7 +49,8 @@ use std::{
 };
 
 use control::Guarded;
-use history::{Outcome, Reason};
+use history::{Codec as _, Key, Outcome, Reason, ops::{Anything, AnythingCall}};
+use workloads::own::Calls;
 use kit::ErrorClass;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde::Deserialize;
@@ -55,7 +63,7 @@ use tokio::{
 
 use crate::{
     Address,
-    call::{Asked, Call},
+    call::{Asked, Call, raw},
     errors::{CAS_MISMATCH, ENDED, FAIL, INFO},
     garbage,
     json_workload::JsonWorkload,
@@ -89,6 +97,8 @@ pub(crate) struct Opening<'a> {
     pub(crate) workload: Option<&'a str>,
     /// The name that separates this run's data from the data of other runs.
     pub(crate) space: &'a str,
+    /// The workloads that the adapter's file declares.
+    pub(crate) declared: &'a [&'static JsonWorkload],
     /// The values of the adapter's options.
     pub(crate) options: &'a Value,
     pub(crate) deadline: Duration,
@@ -106,6 +116,7 @@ pub struct StdioClient {
     from: BufReader<ChildStdout>,
     version: Version,
     ops: Vec<String>,
+    declared: Vec<&'static JsonWorkload>,
     deadline: Duration,
     last: u64,
     strays: Vec<String>,
@@ -160,6 +171,7 @@ impl StdioClient {
             nodes,
             workload,
             space,
+            declared,
             options,
             deadline,
             complaints,
@@ -208,6 +220,7 @@ impl StdioClient {
             from,
             version: Version::One,
             ops: Vec::new(),
+            declared: declared.to_vec(),
             deadline,
             last: 0,
             strays: Vec::new(),
@@ -321,7 +334,10 @@ impl StdioClient {
         match self.version {
             Version::One => vec![REGISTER],
             Version::Two => {
-                let name = |op: &String| JsonWorkload::named(op).map(|workload| workload.name);
+                let name = |op: &String| {
+                    let declared = self.declared.iter().copied().find(|it| it.name == op);
+                    Some(declared.or_else(|| JsonWorkload::named(op))?.name)
+                };
                 self.ops.iter().filter_map(name).collect()
             }
         }
@@ -432,6 +448,36 @@ impl StdioClient {
             outcome,
             rule,
         }
+    }
+
+    /// Asks the program which call to make. `question` has the key that schism suggests.
+    pub(crate) async fn choose(&mut self, question: &Call) -> Result<AnythingCall, String> {
+        #[derive(Deserialize)]
+        #[serde(deny_unknown_fields)]
+        struct Chosen {
+            f: String,
+            key: Option<Key>,
+            #[serde(default)]
+            value: Value,
+        }
+        let failed = |why: String| format!("the program chose no call: {why}");
+        let request = json!({ "key": question.key, "value": question.value });
+        let answer = match self.exchange(Anything::NEXT, request).await.1 {
+            Ok(Reply::Ok(answer)) => answer,
+            Ok(Reply::Fail(why) | Reply::Info(why) | Reply::Corrupt(why)) | Err(why) => {
+                return Err(failed(why));
+            }
+        };
+        let Chosen { f, key, value } = Chosen::deserialize(&answer).map_err(|_| {
+            failed(format!(
+                r#"it must answer "next" with a call such as {{"f":"book","value":7}}, not with {answer}"#
+            ))
+        })?;
+        if let Some(why) = Calls::wrong_name(&f) {
+            return Err(failed(why));
+        }
+        let key = key.or_else(|| question.key.clone());
+        Anything::decode_call(&f, key, Some(&raw(&value))).map_err(failed)
     }
 
     /// Makes a call named `op`, even if the program did not list that name. Returns whether the program refused the call.

@@ -5,8 +5,8 @@ use std::{path::Path, sync::Arc, time::Duration};
 
 use adapter::{
     AdapterFile, AdapterTarget, Address,
-    conformance::{self, Checked, Mark, Trial},
-    json_workload::{self, JsonWorkload},
+    conformance::{self, ByModel, Checked, Mark, Trial, Understanding},
+    json_workload::JsonWorkload,
 };
 use args::{AdapterCommand, AdapterTestArgs, AdapterTryArgs, Loudness, Progress, RunArgs};
 use config::{Config, Layers, read_adapter};
@@ -29,6 +29,7 @@ use run::{
 };
 use serde_json::{Value, json};
 use store::recorded::{logs, tested_adapters};
+use workloads::own::{Declaration, HOW_TO_DECLARE};
 
 /// The most characters that are printed of any text that comes from the database or from the adapter's program.
 const SHOWN: usize = 400;
@@ -152,8 +153,9 @@ fn test_server(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Fail
     if !layers.is_set("run.op_timeout") {
         config.run.op_timeout = op_timeout(args)?;
     }
+    let file = read_adapter(&args.file)?;
     let (asked, ui) = (
-        args.workload.as_deref().map(workload).transpose()?,
+        args.workload.as_deref().map(|it| workload(&file, it)).transpose()?,
         Ui::new(terminal, Progress::None, Loudness::Usual, false),
     );
     releases::fetch_for(&mut config, &mut layers, &ui)?;
@@ -164,7 +166,7 @@ fn test_server(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Fail
     };
     let mut all = nodes.service.workloads();
     if let Some(asked) = asked.filter(|it| !all.contains(&it.name)) {
-        return Err(unserved(&*read_adapter(&args.file)?, asked, &all));
+        return Err(unserved(&file, asked, &all));
     }
     let WorkloadProbes { workloads, crashes } = probe_workloads(&config, &nodes, &mut keep, &ui)?;
     all.retain(|name| asked.is_none_or(|it| it.name == *name) && !crashes.contains_key(name));
@@ -233,7 +235,7 @@ fn check(
     let complaints = tempfile::tempdir().map_err(|e| {
         Failure::infrastructure(format!("cannot create a temporary directory: {e}"))
     })?;
-    let asked = args.workload.as_deref().map(workload).transpose()?;
+    let asked = args.workload.as_deref().map(|it| workload(&file, it)).transpose()?;
     let first = lab.map(|(cluster, system, _)| Address {
         host: cluster.nodes()[0].address.clone(),
         port: system.client_port(&cluster.nodes()[0]),
@@ -242,18 +244,24 @@ fn check(
         system.await_healthy(cluster, conformance::HEALTHY)?;
     }
     let served = served(&file, at.as_ref().or(first.as_ref()));
-    let workloads = match (asked, served) {
+    let is_known = served.is_ok();
+    let workloads: Vec<&JsonWorkload> = match (asked, served) {
         (Some(asked), Ok(served)) if !served.contains(&asked.name) => {
             return Err(unserved(&file, asked, &served));
         }
         (Some(asked), _) => vec![asked],
         (None, Ok(served)) => served
             .iter()
-            .filter_map(|name| JsonWorkload::named(name))
+            .filter_map(|name| file.workload_named(name))
             .collect(),
         // If the adapter does not start, the first check of any workload reports why.
-        (None, Err(_)) => vec![workload("register")?],
+        (None, Err(_)) => vec![workload(&file, file.workload().unwrap_or("register"))?],
     };
+    // A program that forgets to list a declared workload would otherwise pass.
+    let is_left_out = |it: &&&JsonWorkload| workloads.iter().all(|other| other.name != it.name);
+    if let Some(lacking) = file.declared().iter().find(is_left_out).filter(|_| asked.is_none() && is_known) {
+        return Err(unserved(&file, lacking, &Vec::from_iter(workloads.iter().map(|it| it.name))));
+    }
     let is_running = lab.is_none() && (at.is_some() || file.launch.is_none());
     if let Some(why) = (workloads.iter()).find_map(|it| file.refusal(it.name, is_running)) {
         return Err(Failure::usage(why));
@@ -263,6 +271,7 @@ fn check(
         let trial = Trial {
             file: Arc::clone(&file),
             workload,
+            own: workload.own.map(understand).transpose()?,
             at: at.clone(),
             deadline: deadline.0,
             complaints: complaints.path().to_owned(),
@@ -350,12 +359,22 @@ fn check(
     Ok(exit)
 }
 
+/// Asks the model of a declared workload what the tests need to know.
+fn understand(declaration: &Declaration) -> Result<Understanding, Failure> {
+    let (settings, model) = analysis::declared::consult(declaration)?;
+    let judge = |model| Box::new(move |history: &_| analysis::declared::objection(&model, history)) as ByModel;
+    Ok(Understanding {
+        settings,
+        judge: model.map(judge),
+    })
+}
+
 /// Finds the workload with this name.
-fn workload(name: &str) -> Result<&'static JsonWorkload, Failure> {
-    JsonWorkload::named(name).ok_or_else(|| {
-        let all: Vec<_> = json_workload::all().iter().map(|w| w.name).collect();
+fn workload(file: &AdapterFile, name: &str) -> Result<&'static JsonWorkload, Failure> {
+    file.workload_named(name).ok_or_else(|| {
+        let all: Vec<_> = file.known_workloads().map(|w| w.name).collect();
         Failure::usage(format!(
-            "no workload {name:?}; available: {}",
+            "no workload {name:?}; available: {}\n{HOW_TO_DECLARE}",
             all.join(", ")
         ))
     })
@@ -532,11 +551,12 @@ fn meant(
     };
     let has = |w: &JsonWorkload| match &*args.call {
         PREPARE => names(&w.settings()),
-        f => w.functions.contains(&f),
+        // A program that chooses its calls may have any function.
+        f => w.functions.contains(&f) || w.own.is_some() && w.functions.is_empty(),
     };
     let candidates: Vec<_> = match &args.workload {
         Some(name) => {
-            let asked = workload(name)?;
+            let asked = workload(file, name)?;
             if !served.contains(&asked.name) {
                 return Err(unserved(file, asked, &served));
             }
@@ -544,7 +564,7 @@ fn meant(
         }
         None => served
             .iter()
-            .filter_map(|name| JsonWorkload::named(name))
+            .filter_map(|name| file.workload_named(name))
             .collect(),
     };
     let unnamed = candidates.first().filter(|_| args.call == PREPARE);
@@ -558,7 +578,7 @@ fn meant(
         });
         let all: Vec<_> = all.collect();
         Failure::usage(format!(
-            "no call {:?}; available: {}",
+            "no call {:?}; available: {}\n{HOW_TO_DECLARE}",
             args.call,
             all.join(", ")
         ))

@@ -286,7 +286,8 @@ pub(super) fn again(
     reading: &Reading,
 ) -> Vec<String> {
     let path = path.display().to_string();
-    let told = ["schism", "check", &path, subject.option, subject.name];
+    let [option, name] = subject.selector();
+    let told = ["schism", "check", &path, option, name];
     let expect = expect.into_iter().flat_map(|level| ["--expect", level]);
     let told = told.into_iter().chain(expect).map(str::to_owned);
     told.chain(reading.options()).collect()

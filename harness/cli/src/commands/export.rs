@@ -45,10 +45,13 @@ pub(crate) fn export(args: &ExportArgs, terminal: &Terminal) -> Result<Exit, Fai
                 "{option} works only with files: a run already records this information"
             )));
         }
-        let subject = analysis::named(named.as_ref().unwrap_or(&meta.workload))?;
+        let name = named.as_ref().unwrap_or(&meta.workload);
+        let name = analysis::named(name).map_or(name.as_str(), |it| it.name);
+        let place = together::place(dir.path(), &meta, name)?;
+        let subject = analysis::recorded(&place, name)?;
         Source::open(
             subject,
-            &analysis::record::journal(&together::place(dir.path(), &meta, subject.name)?),
+            &analysis::record::journal(&place),
             &Reading::default(),
             terminal,
         )?

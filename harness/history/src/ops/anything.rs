@@ -24,6 +24,25 @@ pub struct AnythingCall {
     pub f: &'static str,
     /// The argument as JSON. Equal values have equal texts.
     pub value: Option<Box<str>>,
+    /// What the call is good for in a run. A journal does not record it.
+    pub role: Role,
+}
+
+/// What a call does with the state, as far as the declaration of its workload says.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Role {
+    /// It shows the state, and leaves it as it is.
+    Observes,
+    /// It may change the state.
+    Changes,
+    /// It may change the state, and also counts as a read.
+    #[default]
+    Both,
+}
+
+impl Anything {
+    /// The function that asks a client's program which call to make. It is recorded only if there is no answer.
+    pub const NEXT: &str = "next";
 }
 
 /// The result of a call as JSON; `None` if there is none.
@@ -55,7 +74,12 @@ impl Codec for Anything {
     ) -> Result<AnythingCall, String> {
         let f = kept(f)?;
         let value = normal(value)?;
-        Ok(AnythingCall { key, f, value })
+        Ok(AnythingCall {
+            key,
+            f,
+            value,
+            role: Role::default(),
+        })
     }
 
     fn decode_return(_: &AnythingCall, value: Option<&RawValue>) -> Result<AnythingReturn, String> {
@@ -104,6 +128,7 @@ mod tests {
             key: Some(Key::Int(3)),
             f: "take",
             value: value.map(Into::into),
+            role: Role::default(),
         };
         let one = AnythingReturn(Some("[1,{\"a\":2}]".into()));
         there_and_back::<Anything>(&call(Some("{\"n\":1}")), &one);

@@ -32,7 +32,7 @@ mod stack;
 mod unique_ids;
 mod versioned;
 
-pub use anything::{Anything, AnythingCall, AnythingReturn};
+pub use anything::{Anything, AnythingCall, AnythingReturn, Role};
 pub use bank::{Bank, BankCall, BankReturn};
 pub use consensus::{Consensus, ConsensusCall, ConsensusOp, ConsensusReturn};
 pub use consumers::{Deliveries, DeliveryCall};

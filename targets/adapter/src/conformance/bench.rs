@@ -12,8 +12,8 @@ use std::{
 };
 
 use control::Node;
-use history::{Key, Outcome, Reason, RegisterCall, RegisterOp, RegisterReturn};
-use kit::Lacks;
+use history::{Key, Outcome, Reason, RegisterCall, RegisterOp, RegisterReturn, ops::{Anything, AnythingCall, AnythingReturn}};
+use kit::{Client, Lacks};
 use serde_json::Value;
 use tokio::time::timeout;
 
@@ -165,6 +165,22 @@ impl Worker {
             asked.expect("the workload has this call").outcome
         };
         self.patiently(said).await
+    }
+
+    /// Returns the call that a run would make in place of this one of a declared workload.
+    pub(super) async fn choose(&mut self, call: &AnythingCall) -> Result<AnythingCall, String> {
+        let deadline = self.deadline;
+        let Some(choice) = Client::<Anything>::choose(self.client().await?, call) else {
+            return Ok(call.clone());
+        };
+        let chosen = timeout(deadline, choice).await;
+        chosen.map_err(|_| format!("the program chose no call within {deadline:?}"))?
+    }
+
+    /// Makes a call of a declared workload.
+    pub(super) async fn make(&mut self, call: &AnythingCall) -> Outcome<AnythingReturn> {
+        self.patiently(async |client| client.call::<Anything>(call).await.outcome)
+            .await
     }
 
     async fn patiently<R>(

@@ -14,6 +14,7 @@ mod checks;
 mod drills;
 mod node;
 mod others;
+mod own;
 mod proxy;
 mod scenes;
 mod victim;
@@ -21,7 +22,8 @@ mod victim;
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use control::{Cluster, System};
-use history::Outcome;
+use history::{History, Outcome, ops::Anything};
+use workloads::own::OwnSettings;
 
 use self::{bench::Bench, node::OwnNode, scenes::SCENES, victim::Victim};
 use crate::{AdapterFile, Address, Launch, json_workload::JsonWorkload, stdio::REGISTER};
@@ -70,13 +72,25 @@ pub fn names(file: &AdapterFile, workload: &JsonWorkload) -> &'static [&'static 
     }
 }
 
+/// A function that returns why a model does not pass a history.
+pub type ByModel = Box<dyn Fn(&History<Anything>) -> Result<(), String> + Send + Sync>;
+
+/// What is known about a declared workload once its model has been asked.
+pub struct Understanding {
+    /// The settings of the workload.
+    pub settings: OwnSettings,
+    /// Its model, if it has one.
+    pub judge: Option<ByModel>,
+}
+
 /// The settings of a test.
-#[derive(Debug, Clone)]
 pub struct Trial {
     /// The adapter.
     pub file: Arc<AdapterFile>,
     /// The workload that is tested.
     pub workload: &'static JsonWorkload,
+    /// What is known about it, if the adapter's file declares it.
+    pub own: Option<Understanding>,
     /// The address of a running node. If it is `None`, schism starts a node as the `launch` entry of the adapter's file
     /// describes. If the file has no such entry, a node must already listen at the port that the file names.
     pub at: Option<Address>,
@@ -171,8 +185,9 @@ fn checked(
             Some(_) => tokio::time::timeout(SETTLES, settle(&mut bench)).await,
             None => tokio::time::timeout(SETTLES, outwait_silence(&bench)).await,
         };
-        match trial.workload.name {
-            REGISTER if !trial.file.has_one_object(REGISTER) => {
+        match (trial.workload.name, &trial.own) {
+            (_, Some(known)) => own::all(&bench, known, tell).await,
+            (REGISTER, _) if !trial.file.has_one_object(REGISTER) => {
                 checks::all(&bench, own, tell).await
             }
             _ => others::all(&bench, tell).await,

@@ -78,7 +78,7 @@ pub(super) async fn all(bench: &Bench, tell: &mut dyn FnMut(&Checked)) -> Vec<Ch
 
 /// Checks whether the node can be prepared twice, by one worker after the other. This is necessary because a run repeats the
 /// preparation if the first answer is lost.
-async fn prepares(one: &mut Worker, other: &mut Worker) -> Seen {
+pub(super) async fn prepares(one: &mut Worker, other: &mut Worker) -> Seen {
     for worker in [one, other] {
         if let Err(why) = worker.prepare().await {
             return bad(

@@ -228,7 +228,7 @@ impl Open<'_> {
 
 fn step_call(f: &'static str, key: &Value, value: Value) -> Call {
     let key = serde_json::from_value(key.clone()).ok();
-    Call { f, key, value }
+    Call { f, key, value, own: None }
 }
 
 fn succeeded<T>(outcome: Outcome<T>) -> Result<T, Reason> {
