@@ -52,7 +52,9 @@ impl DynWorkload {
                 origin,
                 history: &*history,
             };
-            own::sound().map_err(|failure| file.with_pairs(failure))?;
+            if let Some(cause) = failure_of_model(&report) {
+                return Err(file.with_pairs(Failure::infrastructure(cause.text.clone())));
+            }
             let Some((guesses, other)) = file.deciding(&report) else {
                 // The command that checks the file again does not name the folder, so it must state what the folder implies.
                 let settled = history.guesses().iter().filter(|guess| {
@@ -123,7 +125,13 @@ impl File<'_> {
             }
             tried.push(guesses.clone());
             // A reading that is refused, or that a model's program cannot take, is not plausible.
-            let Some((history, report)) = own::on_trial(|| self.judge(&guesses).ok()) else {
+            let judge = || self.judge(&guesses).ok();
+            let judged = self
+                .subject
+                .model
+                .map_or_else(judge, |it| it.quietly(judge));
+            let Some((history, report)) = judged.filter(|it| failure_of_model(&it.1).is_none())
+            else {
                 continue;
             };
             // A pass stands if the other reading shows no violation either.
@@ -202,6 +210,10 @@ impl File<'_> {
         }
         failure
     }
+}
+
+fn failure_of_model(report: &Report) -> Option<&Cause> {
+    report.causes.iter().find(|it| it.code == own::FAILED)
 }
 
 fn may_change(guess: &Guess, verdict: Conclusion) -> bool {

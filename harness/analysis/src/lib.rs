@@ -37,7 +37,7 @@ use self::{
     typed::{From, InStretches, Opening, as_model, in_stretches, typed},
 };
 pub use self::{
-    own::is_running as has_model_program,
+    own::OwnModel,
     typed::{DynHistory, Notation, save},
 };
 use crate::judge::{About, RunRecord};
@@ -57,6 +57,8 @@ pub struct DynWorkload {
     pub expects: fn() -> Vec<&'static str>,
     /// The parts that are needed to run a workload; `None` for a model.
     pub workload: Option<Asked>,
+    /// The program that `--model` names.
+    pub model: Option<&'static OwnModel>,
     /// The function names that the subject's calls can have, such as `read`.
     functions: &'static [&'static str],
     /// The names that other tools use for the same functions.
@@ -131,6 +133,7 @@ impl DynWorkload {
                 driven: &clients::Of::<W>::THIS,
                 long: in_stretches::<W>,
             }),
+            model: None,
             functions: W::FUNCTIONS,
             fits: W::fits,
             other_functions: W::OTHER_FUNCTIONS,
@@ -166,7 +169,6 @@ impl DynWorkload {
             let history = self.open(path, &ask.reading)?;
             history.judge(ask).map(|report| (history, report))
         })?;
-        own::sound()?;
         Ok(self.judged(history, report))
     }
 
@@ -184,13 +186,20 @@ impl DynWorkload {
         if how.total.is_some() && self.name != <workloads::Banks as Workload>::NAME {
             return Err(Failure::usage("--total is for the history of a bank"));
         }
-        (self.open)(From::File(path), how)
+        self.opened(From::File(path), how)
+    }
+
+    fn opened(&self, from: From<'_>, how: &Reading) -> Opening {
+        match self.model {
+            Some(model) => model.open(from, how),
+            None => (self.open)(from, how),
+        }
     }
 
     /// Returns two lists of checkers: those for the expected level, and those that apply to every run.
     pub fn checkers(&self, expect: &'static str) -> Result<(Vec<About>, Vec<About>), Failure> {
         let reading = Reading::default();
-        (self.open)(From::Nothing, &reading)?.checkers(&Ask {
+        self.opened(From::Nothing, &reading)?.checkers(&Ask {
             expect,
             reading,
             circumstances: RunRecord::default(),

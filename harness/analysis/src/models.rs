@@ -71,6 +71,7 @@ pub(crate) const fn model(
         about: "each call takes effect at one moment",
         expects: || vec!["linearizable"],
         workload: None,
+        model: None,
         // Most models cannot be detected from a file, because workloads use the same function names. The user must name the model.
         functions: &[],
         fits: |_| false,
@@ -85,30 +86,32 @@ pub(crate) const fn model(
     }
 }
 
-pub(crate) fn open<M: Object + 'static>(
+fn open<M: Object + 'static>(
     from: From<'_>,
     how: &Reading,
     import: Import<M::Recorded>,
 ) -> Opening {
-    match how.initial {
-        None => {}
-        // The initial value has no effect on this model, so the user probably meant something else.
-        Some(Initial::Value(value))
-            if M::initially(Some(value)) == M::initially(None) && value != 0 =>
-        {
-            return Err(Failure::usage(format!(
-                "--initial has no effect on a {}",
-                M::NAME
-            )));
-        }
-        Some(Initial::Value(_) | Initial::Nothing) => {}
-        Some(Initial::Unknown) => {
-            return Err(Failure::usage(
-                "--initial unknown works only with register and rw-register; this model needs a known initial value",
-            ));
-        }
+    // The initial value has no effect on this model, so the user probably meant something else.
+    if let Some(Initial::Value(value)) = how.initial
+        && M::initially(Some(value)) == M::initially(None)
+        && value != 0
+    {
+        return Err(Failure::usage(format!(
+            "--initial has no effect on a {}",
+            M::NAME
+        )));
     }
-    linearizable(from, how, import, judge::<M>)
+    refuse_unknown_start(how)?;
+    linearizable(from, how, import, &judge::<M>)
+}
+
+pub(crate) fn refuse_unknown_start(how: &Reading) -> Result<(), Failure> {
+    match how.initial {
+        Some(Initial::Unknown) => Err(Failure::usage(
+            "--initial unknown works only with register and rw-register; this model needs a known initial value",
+        )),
+        _ => Ok(()),
+    }
 }
 
 fn judge<M: Object + 'static>(assumed: &Assumed) -> Box<dyn Judge<M::Recorded>> {

@@ -13,36 +13,49 @@
 mod process;
 
 use std::{
+    cell::RefCell,
     collections::{BTreeSet, HashMap},
     path::{Path, PathBuf},
-    sync::{Arc, OnceLock},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
 };
 
-use checkers::linear::{Calls, Effect, Model, Object, once};
+use checkers::{
+    Budget, Cause, Checker, Verdict,
+    linear::{Calls, Certificate, Effect, Judge, LinearizableAs, Model, Object, Refusal, once},
+};
 use exit::{Exit, Failure};
 use history::{
-    Span,
+    History, Span,
     ops::{Anything, AnythingCall, AnythingReturn},
 };
-use parking_lot::{Mutex, MutexGuard};
 use reports::escape::inert;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use workloads::reading::anything;
+use workloads::reading::{Assumed, Initial, Reading, anything};
 
 use self::process::Process;
-use super::{DynWorkload, models};
+use super::{
+    DynWorkload, models,
+    typed::{self, From, Opening},
+};
 
 /// The number of bytes that all states of a program may take together.
 const STATES: usize = 1 << 30;
 /// The number of characters of a question or an answer that a message quotes.
 const QUOTED: usize = 300;
 
-/// The program of the model. One `schism check` uses at most one model program.
-static PROGRAM: OnceLock<Mutex<Program>> = OnceLock::new();
+/// The code of the cause of a verdict whose model crashed, was silent, or gave an invalid answer.
+pub(crate) const FAILED: &str = "model/failed";
+
+thread_local! {
+    /// The program that answers the check on this thread.
+    static PROGRAM: RefCell<Option<Program>> = const { RefCell::new(None) };
+}
 
 struct Program {
-    path: PathBuf,
     /// The running program, or the reason why its answers cannot be used.
     process: Result<Process, String>,
     /// All states that the program has named, as JSON. Everything else refers to a state by its index in this list.
@@ -63,10 +76,11 @@ struct Said {
 }
 
 impl Program {
-    fn start(path: &Path) -> Result<Self, String> {
+    fn start(path: &Path, is_quiet: bool) -> Result<Self, String> {
+        let mut process = Process::start(path)?;
+        process.is_quiet = is_quiet;
         Ok(Self {
-            path: path.to_owned(),
-            process: Ok(Process::start(path)?),
+            process: Ok(process),
             states: Vec::new(),
             bytes: 0,
             numbers: HashMap::new(),
@@ -128,9 +142,8 @@ fn ask(process: &mut Process, question: &str) -> Result<Said, String> {
     })
 }
 
-fn program() -> MutexGuard<'static, Program> {
-    let program = PROGRAM.get().expect("`subject` has started the program");
-    program.lock()
+fn program<T>(work: impl FnOnce(&mut Program) -> T) -> T {
+    PROGRAM.with_borrow_mut(|it| work(it.as_mut().expect("a check has started the program")))
 }
 
 /// The possible states of an object, by their indexes.
@@ -150,17 +163,16 @@ impl Model for Own {
             asked["returned"] = json(ret);
         }
         let text = asked.to_string();
-        let mut program = program();
         let mut next = BTreeSet::new();
         for state in &self.0 {
             let question = |state: &str| format!(r#"{{"state":{state},"call":{text}}}"#);
-            next.extend(program.states(*state, &text, question));
+            next.extend(program(|it| it.states(*state, &text, question)));
         }
         (!next.is_empty()).then(|| Self(next.into_iter().collect()))
     }
 
     fn effect(call: &AnythingCall) -> Effect {
-        match program().observes.contains(call.f) {
+        match program(|it| it.observes.contains(call.f)) {
             true => Effect::Observes,
             false => Effect::Updates,
         }
@@ -176,19 +188,143 @@ impl Object for Own {
             Some(value) => json!({ "begin": { "initial": value } }),
             None => json!({ "begin": {} }),
         };
-        let mut program = program();
-        // There is no state before the first question. Use null, with the index 0, as a placeholder.
-        program.number(&Value::Null);
-        let begin = begin.to_string();
-        let states = program.states(0, &begin, |_| begin.clone());
-        if states.is_empty() {
-            program.process = Err("it returned no initial state".to_owned());
-        }
-        Self(states)
+        program(|program| {
+            // There is no state before the first question. Use null, with the index 0, as a placeholder.
+            program.number(&Value::Null);
+            let begin = begin.to_string();
+            let states = program.states(0, &begin, |_| begin.clone());
+            if states.is_empty() {
+                program.process = Err("it returned no initial state".to_owned());
+            }
+            Self(states)
+        })
     }
 
     fn asked(span: &Span<Anything>, _: usize) -> Calls<Anything> {
         once(span)
+    }
+}
+
+/// A model that the user wrote. It holds no process: each check starts the program, and ends it.
+#[derive(Debug, Clone)]
+pub struct OwnModel {
+    path: PathBuf,
+    observes: BTreeSet<String>,
+    /// Whether the standard error of the program is dropped.
+    is_quiet: Arc<AtomicBool>,
+}
+
+impl OwnModel {
+    /// Returns the model in this file. Starts the program once, to see that it answers and to learn which functions observe.
+    pub fn load(path: &Path) -> Result<Self, Failure> {
+        let failed = |exit, why| Failure {
+            exit,
+            message: format!("{}: {why}", path.display()),
+        };
+        Process::command(path).map_err(|why| failed(Exit::Usage, why))?;
+        let mut model = Self {
+            path: path.to_owned(),
+            observes: BTreeSet::new(),
+            is_quiet: Arc::default(),
+        };
+        let observes = model.running(|| {
+            Own::initially(None);
+            program(|it| it.observes.clone())
+        });
+        model.observes = observes.map_err(|why| failed(Exit::Infrastructure, why))?;
+        Ok(model)
+    }
+
+    /// Returns whether the model says that this function never changes the state.
+    pub fn observes(&self, f: &str) -> bool {
+        self.observes.contains(f)
+    }
+
+    /// Returns the checker of linearizability. If the program fails, its verdict is `unknown`.
+    pub fn judge(&self, initial: Option<i64>) -> Box<dyn Judge<Anything>> {
+        Box::new(ByProgram {
+            model: self.clone(),
+            checker: LinearizableAs::starting_with(initial),
+        })
+    }
+
+    fn running<T: Send>(&self, work: impl FnOnce() -> T + Send) -> Result<T, String> {
+        let thread = rayon::ThreadPoolBuilder::new().num_threads(1).build();
+        thread.map_err(|e| e.to_string())?.install(|| {
+            PROGRAM.set(Some(Program::start(
+                &self.path,
+                self.is_quiet.load(Relaxed),
+            )?));
+            let done = work();
+            PROGRAM
+                .take()
+                .map(|it| it.process)
+                .transpose()
+                .map(|_| done)
+        })
+    }
+
+    /// Does a check whose calls the program may not understand, and drops its standard error meanwhile.
+    pub(crate) fn quietly<T>(&self, check: impl FnOnce() -> T) -> T {
+        self.is_quiet.store(true, Relaxed);
+        let result = check();
+        self.is_quiet.store(false, Relaxed);
+        result
+    }
+
+    /// Reads a history for this model.
+    pub(crate) fn open(&'static self, from: From<'_>, how: &Reading) -> Opening {
+        models::refuse_unknown_start(how)?;
+        let judge = |assumed: &Assumed| {
+            self.judge(match assumed.told {
+                Some(Initial::Value(value)) => Some(value),
+                _ => None,
+            })
+        };
+        typed::linearizable(from, how, anything, Box::leak(Box::new(judge)))
+    }
+}
+
+struct ByProgram {
+    model: OwnModel,
+    checker: LinearizableAs<Own>,
+}
+
+impl Checker<Anything> for ByProgram {
+    fn name(&self) -> &str {
+        self.checker.name()
+    }
+
+    fn decides(&self) -> String {
+        self.checker.decides()
+    }
+
+    fn limits(&self) -> &'static str {
+        self.checker.limits()
+    }
+
+    fn check(&self, history: &History<Anything>, budget: Budget) -> Verdict {
+        let verdict = self.model.running(|| self.checker.check(history, budget));
+        verdict.unwrap_or_else(|why| {
+            Verdict::Unknown(Cause {
+                code: FAILED.to_owned(),
+                text: format!("{}: {why}", self.model.path.display()),
+                remedy: "correct the model, and check the history again".to_owned(),
+            })
+        })
+    }
+}
+
+impl Judge<Anything> for ByProgram {
+    fn certify(&self, history: &History<Anything>, budget: Budget) -> Option<Certificate> {
+        self.model
+            .running(|| self.checker.certify(history, budget))
+            .ok()?
+    }
+
+    fn verify(&self, history: &History<Anything>, found: &Certificate) -> Result<(), Refusal> {
+        let verified = self.model.running(|| self.checker.verify(history, found));
+        verified.unwrap_or(Err(Refusal::Impossible(history::Index(0))))
     }
 }
 
@@ -197,64 +333,13 @@ pub(crate) fn is_meant_by(name: &str) -> bool {
     name.contains(['/', '.']) || Path::new(name).is_file()
 }
 
-/// Starts the program of a model.
+/// Returns the subject for `--model PROGRAM`.
 pub(crate) fn subject(name: &str) -> Result<&'static DynWorkload, Failure> {
-    let failed = |why: String| Failure::usage(format!("--model {name}: {why}"));
-    let program = Program::start(Path::new(name)).map_err(failed)?;
-    if PROGRAM.set(Mutex::new(program)).is_err() {
-        return Err(failed("only one model can be used at a time".to_owned()));
-    }
-    Own::initially(None);
-    let subject = DynWorkload {
-        name: name.to_owned().leak(),
-        ..models::model("", |from, how| models::open::<Own>(from, how, anything))
-    };
-    sound()?;
-    Ok(Box::leak(Box::new(subject)))
-}
-
-/// Returns whether a program serves as the model. It can take part in only one check at a time.
-pub fn is_running() -> bool {
-    PROGRAM.get().is_some()
-}
-
-/// Does a check whose calls the model's program may not understand. If the program fails, it is started again without a word, and
-/// the result is `None`.
-pub(crate) fn on_trial<T>(check: impl FnOnce() -> Option<T>) -> Option<T> {
-    if !is_running() {
-        return check();
-    }
-    let be_quiet = |is_quiet| {
-        program()
-            .process
-            .as_mut()
-            .map(|it| it.is_quiet = is_quiet)
-            .is_ok()
-    };
-    be_quiet(true);
-    let result = check();
-    if be_quiet(false) {
-        return result;
-    }
-    let path = program().path.clone();
-    if let Ok(again) = Program::start(&path) {
-        *program() = again;
-        Own::initially(None);
-    }
-    None
-}
-
-/// Returns an error if the model's program gave an invalid answer. The verdict of the check must then be discarded.
-pub(crate) fn sound() -> Result<(), Failure> {
-    if !is_running() {
-        return Ok(());
-    }
-    let program = program();
-    match &program.process {
-        Ok(_) => Ok(()),
-        Err(why) => Err(Failure {
-            exit: Exit::Infrastructure,
-            message: format!("{}: {why}", program.path.display()),
-        }),
-    }
+    let model = OwnModel::load(Path::new(name))?;
+    Ok(Box::leak(Box::new(DynWorkload {
+        model: Some(Box::leak(Box::new(model))),
+        ..models::model(name.to_owned().leak(), |_, _| {
+            unreachable!("the model opens the history")
+        })
+    })))
 }

@@ -19,7 +19,7 @@ use reports::{
     escape::{PROSE, inert},
 };
 use workloads::{
-    Checks, LINEARIZABLE, MakesJudge, Workload,
+    Checks, LINEARIZABLE, Workload,
     reading::{self, Assumed, Guess, Import, Initial, Read, Reading},
 };
 
@@ -151,6 +151,9 @@ fn opened<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>, mut by: By
     Ok(Box::new(Opened { read, by }))
 }
 
+/// A function that creates the checker of linearizability. It may hold a model of the user's.
+type MakesJudge<O> = &'static (dyn Fn(&Assumed) -> Box<dyn Judge<O>> + Sync);
+
 /// A function that creates the checkers of a history from the assumptions and the expected level.
 type MakesChecks<O> = fn(&History<O>, &Assumed, &str) -> Checks<O>;
 
@@ -178,7 +181,7 @@ impl<O: Codec> By<O> {
     /// Returns the checkers of a workload. `is_model` says whether the user named it as a model.
     fn of<W: Workload<Op = O>>(is_model: bool) -> Self {
         Self {
-            judge: W::JUDGE,
+            judge: const { &W::JUDGE }.as_ref().map(|it| it as _),
             checkers: Some(W::checkers),
             alone: W::alone,
             durability: W::durability,

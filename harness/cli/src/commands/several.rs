@@ -72,7 +72,7 @@ pub(super) fn check(
         terminal.print(&format!("{:<13} {:<18} run\n", "schism", "results.edn"));
     }
     let mut worst = Exit::Pass;
-    for (what, (checked, results)) in together(several, judge) {
+    for (what, (checked, results)) in together(several, told, judge) {
         let results = results.as_ref();
         let exit = checked.and_then(|checked| match checked {
             Some(checked) => table.judged(what, &checked, results),
@@ -94,12 +94,13 @@ pub(super) fn check(
 /// recorded run is checked alone, on all processors, and so is every file if a program serves as the model.
 fn together<'a, T: Send>(
     several: &'a [String],
+    told: Option<&'static DynWorkload>,
     judge: impl Fn(&'a str) -> T + Sync,
 ) -> impl Iterator<Item = (&'a str, T)> {
     const SMALL: u64 = 1 << 20;
     const MOST: usize = 64;
-    let is_small = |what: &String| {
-        !analysis::has_model_program()
+    let is_small = move |what: &String| {
+        told.is_none_or(|it| it.model.is_none())
             && fs::metadata(what).is_ok_and(|there| there.is_file() && there.len() < SMALL)
     };
     let groups = several.chunk_by(move |a, b| is_small(a) && is_small(b));
