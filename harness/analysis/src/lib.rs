@@ -6,6 +6,7 @@
 pub mod account;
 pub mod calls;
 pub mod crashes;
+pub mod declared;
 mod end;
 pub mod guesses;
 pub mod headroom;
@@ -27,12 +28,14 @@ use ::clients::{WorkloadRunner, settings::ReadsSettings};
 use ::exit::Failure;
 use checkers::{Budget, linear::models::NAMES};
 use history::foreign::Format;
+use parking_lot::Mutex;
 use reports::{Report, escape::inert};
 use runner::store::HISTORY;
 pub use workloads::reading::{Assumed, Fact, Guess, Initial, Overturns, Reading};
-use workloads::{Shape, Workload};
+use workloads::{Shape, Workload, own::HOW_TO_DECLARE};
 
 use self::{
+    declared::kept::{self, Kept},
     models::MODELS,
     typed::{From, InStretches, Opening, as_model, in_stretches, typed},
 };
@@ -59,6 +62,8 @@ pub struct DynWorkload {
     pub workload: Option<Asked>,
     /// The program that `--model` names.
     pub model: Option<&'static OwnModel>,
+    /// What a run has kept of a workload that its adapter declared.
+    kept: Option<&'static Kept>,
     /// The function names that the subject's calls can have, such as `read`.
     functions: &'static [&'static str],
     /// The names that other tools use for the same functions.
@@ -134,6 +139,7 @@ impl DynWorkload {
                 long: in_stretches::<W>,
             }),
             model: None,
+            kept: None,
             functions: W::FUNCTIONS,
             fits: W::fits,
             other_functions: W::OTHER_FUNCTIONS,
@@ -190,9 +196,18 @@ impl DynWorkload {
     }
 
     fn opened(&self, from: From<'_>, how: &Reading) -> Opening {
-        match self.model {
-            Some(model) => model.open(from, how),
-            None => (self.open)(from, how),
+        match (self.kept, self.model) {
+            (Some(kept), model) => typed::declared(from, how, kept, model),
+            (None, Some(model)) => model.open(from, how),
+            (None, None) => (self.open)(from, how),
+        }
+    }
+
+    /// Returns the flag and its value with which `schism check` judges a file in the same way.
+    pub fn selector(&self) -> [&str; 2] {
+        match self.kept.and_then(|it| it.model.as_deref()?.to_str()) {
+            Some(model) => ["--model", model],
+            None => [self.option, self.name],
         }
     }
 
@@ -278,7 +293,7 @@ pub fn workloads() -> &'static [DynWorkload] {
     })
 }
 
-/// Returns all levels of a workload, or an empty list for a model. The list is `'static`, because configuration errors keep a
+/// Returns all levels of a workload. The list is `'static`, because configuration errors keep a
 /// reference to it.
 pub fn expectations(subject: &DynWorkload) -> &'static [&'static str] {
     static ALL: OnceLock<Vec<(&'static str, Vec<&'static str>)>> = OnceLock::new();
@@ -288,16 +303,29 @@ pub fn expectations(subject: &DynWorkload) -> &'static [&'static str] {
             .collect()
     });
     let own = all.iter().find(|(name, _)| *name == subject.name);
-    own.map_or(&[], |(_, expects)| expects)
+    own.map_or_else(|| &*(subject.expects)().leak(), |(_, expects)| expects)
 }
 
-/// Returns the names of all workloads that can be run.
+/// Returns the names of the built-in workloads that can be run.
 pub fn driven() -> &'static [&'static str] {
     static NAMES: OnceLock<Vec<&'static str>> = OnceLock::new();
     NAMES.get_or_init(|| {
         let driven = workloads().iter().filter(|s| s.is_driven());
         driven.map(|s| s.name).collect()
     })
+}
+
+/// Returns the same names, and those that adapters have declared.
+pub fn runnable() -> &'static [&'static str] {
+    static NAMES: Mutex<&[&str]> = Mutex::new(&[]);
+    let mut declared = Vec::from_iter(declared::all().into_iter().map(|it| it.name));
+    declared.sort_unstable();
+    declared.dedup();
+    let (all, mut names) = ([driven(), &declared].concat(), NAMES.lock());
+    if **names != all {
+        *names = all.leak();
+    }
+    *names
 }
 
 /// Returns everything that can be checked: the workloads, then the models.
@@ -310,14 +338,20 @@ pub fn named(name: &str) -> Result<&'static DynWorkload, Failure> {
     let found = workloads()
         .iter()
         .find(|s| s.name == name || s.also.contains(&name));
+    let found = found.or_else(|| declared::all().into_iter().find(|it| it.name == name));
     found.ok_or_else(|| {
         let names = names();
         Failure::usage(format!(
-            "no workload {name:?}{}\n{}",
+            "no workload {name:?}{}\n{}\n{HOW_TO_DECLARE}",
             hint(name, &names),
             list_of_workloads()
         ))
     })
+}
+
+/// Finds the workload whose history is in this folder of a run. The model of a declared one is not started, and judges nothing.
+pub fn recorded(folder: &Path, name: &str) -> Result<&'static DynWorkload, Failure> {
+    kept::subject(folder, name)?.map_or_else(|| named(name), Ok)
 }
 
 /// Lists the values of `--workload`, one per line.
@@ -389,7 +423,7 @@ pub fn run(dir: &Path, own: &Path, circumstances: RunRecord) -> Result<Judged, F
 fn run_here(dir: &Path, own: &Path, mut circumstances: RunRecord) -> Result<Judged, Failure> {
     circumstances.crashes = crashes::Tally::read(dir);
     circumstances.stored_proofs = record::proofs(dir);
-    let subject = named(&circumstances.meta.workload)?;
+    let subject = kept::for_run(own, &circumstances)?;
     let expect = subject.expectation(Some(&circumstances.meta.expectation))?;
     let ask = Ask {
         expect,

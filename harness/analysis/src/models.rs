@@ -72,6 +72,7 @@ pub(crate) const fn model(
         expects: || vec!["linearizable"],
         workload: None,
         model: None,
+        kept: None,
         // Most models cannot be detected from a file, because workloads use the same function names. The user must name the model.
         functions: &[],
         fits: |_| false,

@@ -235,9 +235,9 @@ impl OwnModel {
         Ok(model)
     }
 
-    /// Returns whether the model says that this function never changes the state.
-    pub fn observes(&self, f: &str) -> bool {
-        self.observes.contains(f)
+    /// Returns the functions that never change the state, as the model says.
+    pub fn observing(&self) -> &BTreeSet<String> {
+        &self.observes
     }
 
     /// Returns the checker of linearizability. If the program fails, its verdict is `unknown`.

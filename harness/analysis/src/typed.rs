@@ -19,12 +19,14 @@ use reports::{
     escape::{PROSE, inert},
 };
 use workloads::{
-    Checks, LINEARIZABLE, Workload,
+    Checks, LINEARIZABLE, Workload, own::Own,
     reading::{self, Assumed, Guess, Import, Initial, Read, Reading},
 };
 
 use super::Ask;
 use crate::{
+    OwnModel,
+    declared::kept::Kept,
     end::OfRuns,
     judge,
     judge::{About, Case, Rules, bound::Bound},
@@ -111,6 +113,24 @@ fn of_workload<W: Workload>(from: From<'_>, how: &Reading, is_model: bool) -> Op
     opened(from, how, W::import, By::of::<W>(is_model))
 }
 
+/// Reads the history of a workload that an adapter has declared. `model` is the copy that its run has kept, if that is to judge.
+pub(crate) fn declared(
+    from: From<'_>,
+    how: &Reading,
+    kept: &Kept,
+    model: Option<&'static OwnModel>,
+) -> Opening {
+    let mut by = By::of::<Own>(false);
+    by.judge = model.map(|model| &*Box::leak(Box::new(|_: &Assumed| model.judge(None))) as _);
+    (by.classifier.holds, by.rules.reads_back) = (None, kept.reads_back);
+    let mut opened = read(from, how, Own::import, by)?;
+    opened.read.history = kept.with_roles(opened.read.history);
+    let started = model.and(kept.model.as_ref());
+    let note = started.map(|it| inert(&format!("judged by the program {}", it.display()), PROSE));
+    opened.read.told.extend(note.map(Into::into));
+    Ok(Box::new(opened))
+}
+
 /// Reads a file as a history of one operation type, to check its linearizability.
 pub(crate) fn linearizable<O: Codec>(
     from: From<'_>,
@@ -136,7 +156,11 @@ pub(crate) fn linearizable<O: Codec>(
     opened(from, how, import, by)
 }
 
-fn opened<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>, mut by: By<O>) -> Opening {
+fn opened<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>, by: By<O>) -> Opening {
+    Ok(Box::new(read(from, how, import, by)?))
+}
+
+fn read<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>, mut by: By<O>) -> Result<Opened<O>, Failure> {
     let mut read = match from {
         From::File(path) => {
             by.rules.final_reads = FinalReads::beside(path);
@@ -148,7 +172,7 @@ fn opened<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>, mut by: By
     for line in &mut read.told {
         line.text = inert(&line.text, PROSE);
     }
-    Ok(Box::new(Opened { read, by }))
+    Ok(Opened { read, by })
 }
 
 /// A function that creates the checker of linearizability. It may hold a model of the user's.

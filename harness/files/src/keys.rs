@@ -21,7 +21,8 @@ impl Keys {
         let mut read: &[&str] = &[];
         T::deserialize(FieldNames(&mut read)).ok();
         let line = |comment: &str| comment.replace('\n', " ");
-        let about = |key| line(T::get_field_docs(key).expect("a key has the name of its field"));
+        let docs = |key| T::get_field_docs(key).or_else(|_| T::get_field_docs(format!("r#{key}")));
+        let about = |key| line(docs(key).expect("a key has the name of its field"));
         Self {
             about: line(T::DOCS),
             all: read.iter().map(|&key| (key, about(key))).collect(),

@@ -21,7 +21,7 @@ pub mod store;
 mod worker;
 
 pub use blocking::blocking;
-pub use client::{AnyClient, BoxFuture, BoxedClient, Client, Clients, Target};
+pub use client::{AnyClient, BoxFuture, BoxedClient, Choice, Client, Clients, Target};
 pub use clock::RunClock;
 pub use cut_off::CutOff;
 pub use driver::Driver;

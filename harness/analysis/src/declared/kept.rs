@@ -11,7 +11,7 @@ use runner::store::RunDir;
 use serde::{Deserialize, Serialize};
 use workloads::own::{Declaration, OwnSettings, Roles};
 
-use crate::{DynWorkload, OwnModel};
+use crate::{DynWorkload, OwnModel, judge::RunRecord, record};
 
 /// The file that describes the workload.
 const FILE: &str = "workload.json";
@@ -91,21 +91,36 @@ impl Kept {
 
 /// Returns the declared workload whose history is in this folder of a run, if it is one. No program is started.
 pub(crate) fn subject(dir: &Path, name: &str) -> Result<Option<&'static DynWorkload>, Failure> {
-    Ok(Kept::read(dir)?.map(|kept| of(name, kept)))
-}
-
-/// Returns the workload of a run that ended before its clients began.
-pub(crate) fn unbegun(name: &str, expectation: &str) -> &'static DynWorkload {
-    let subject = super::subject(name.to_owned().leak(), expectation == workloads::LINEARIZABLE);
-    Box::leak(Box::new(subject))
-}
-
-fn of(name: &str, kept: Kept) -> &'static DynWorkload {
-    let subject = super::subject(name.to_owned().leak(), kept.model.is_some());
-    Box::leak(Box::new(DynWorkload {
-        kept: Some(Box::leak(Box::new(kept))),
-        ..subject
+    Ok(Kept::read(dir)?.map(|kept| {
+        let subject = super::subject(name.to_owned().leak(), kept.model.is_some());
+        let kept = Some(leak(kept));
+        leak(DynWorkload { kept, ..subject })
     }))
+}
+
+/// Returns the workload of a run, whose history is in the folder `dir`. Starts its model, unless the run brings its verdict.
+pub(crate) fn for_run(dir: &Path, run: &RunRecord) -> Result<&'static DynWorkload, Failure> {
+    let name = &run.meta.workload;
+    let found = match crate::recorded(dir, name) {
+        // The run has ended before its clients began.
+        Err(_) if !dir.join(FILE).exists() && record::journal_lines(dir).next().is_none() => {
+            let has_model = run.meta.expectation == workloads::LINEARIZABLE;
+            leak(super::subject(name.clone().leak(), has_model))
+        }
+        found => found?,
+    };
+    let model = found.kept.and_then(|it| it.model.as_deref());
+    Ok(match model.filter(|_| run.judged.is_none()) {
+        Some(path) => leak(DynWorkload {
+            model: Some(leak(OwnModel::load(path)?)),
+            ..*found
+        }),
+        None => found,
+    })
+}
+
+fn leak<T>(value: T) -> &'static T {
+    Box::leak(Box::new(value))
 }
 
 /// Copies files to the folder of models in `dir`, so that their relative paths still lead to each other. Returns the path of the

@@ -55,7 +55,6 @@ pub struct Function {
     /// How often it is drawn, compared with the others. Default: 1. With 0, it is only a final call.
     weight: Option<u32>,
     /// Whether it is called for each key on each node after the faults.
-    #[documented_fields(rename = "final")]
     pub(super) r#final: bool,
 }
 
