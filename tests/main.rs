@@ -11,6 +11,7 @@ mod corpus;
 mod embedded;
 mod faults;
 mod guides;
+mod own_checker;
 mod own_program;
 mod programs;
 mod released;

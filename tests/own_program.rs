@@ -6,15 +6,22 @@ use serde_json::{Value, json};
 
 use crate::support::{Shell, ended, eventually, needs, root};
 
-/// Returns the code of the finding or the doubt for these calls, or `pass`. Each call is a function with an exit status, or with `?`
-/// if it gave no answer.
+/// Returns the codes of the findings and the doubt for these calls, or `pass`. Each call is a function with an exit status, or with `?`
+/// if it gave no answer. Letters after the status are the codes that it has printed.
 fn verdict(calls: &str) -> String {
     let (shell, mut lines) = (Shell::new(), Vec::new());
     let calls = ["keep-running=0"].into_iter().chain(calls.split(' '));
     for (process, call) in calls.enumerate() {
         let (f, status) = call.split_once('=').expect("a status");
+        let (status, codes) = status.split_at(1);
+        let codes = codes
+            .chars()
+            .map(|it| (it.to_string(), json!({ "says": "", "more": 0 })));
+        let codes = serde_json::Map::from_iter(codes);
         let end = match status.parse::<u8>() {
-            Ok(status) => json!({ "type": "ok", "value": { "status": status, "output": "sums" } }),
+            Ok(status) => {
+                json!({ "type": "ok", "value": { "status": status, "output": "sums", "violations": codes } })
+            }
             Err(_) => json!({ "type": "fail", "error": ["command-exited", "refused"] }),
         };
         for mut event in [json!({ "type": "invoke" }), end] {
@@ -26,16 +33,18 @@ fn verdict(calls: &str) -> String {
     shell.write("history.jsonl", &lines.concat());
     let said = shell.schism(&["check", "history.jsonl", "--json"]);
     let verdict: Value = serde_json::from_str(&said.out).expect(&said.err);
-    let codes = [
-        &verdict["findings"][0]["code"],
-        &verdict["causes"][0]["code"],
-        &verdict["verdict"],
-    ];
-    codes
-        .into_iter()
-        .find_map(Value::as_str)
-        .expect("a verdict")
-        .to_owned()
+    let findings = verdict["findings"].as_array().expect("a list").iter();
+    let doubts = verdict["checks"].as_array().expect("a list").iter().take(2);
+    let doubts = doubts.filter(|it| {
+        it["cause"]["code"]
+            .as_str()
+            .is_some_and(|it| it.starts_with("command/"))
+    });
+    let codes = findings.chain(doubts.map(|it| &it["cause"]));
+    match Vec::from_iter(codes.filter_map(|it| it["code"].as_str())).join(" ") {
+        codes if codes.is_empty() => verdict["verdict"].as_str().expect("a verdict").to_owned(),
+        codes => codes,
+    }
 }
 
 #[test]
@@ -83,6 +92,24 @@ fn only_a_repeated_and_new_violation_fails_and_only_a_load_that_worked_passes() 
             "command/check-did-not-run",
         ),
         ("first-check=0 run-load=0", "command/check-did-not-run"),
+        ("run-load=0 last-check=1ab last-check=1ab", "own/a own/b"),
+        ("run-load=0 last-check=0a last-check=0a", "own/a"),
+        (
+            "run-load=0 last-check=1a last-check=1b",
+            "command/check-unsteady",
+        ),
+        (
+            "run-load=0 last-check=1a last-check=1ab",
+            "own/a command/check-unsteady",
+        ),
+        (
+            "first-check=1a run-load=0 last-check=1ab last-check=1ab",
+            "own/b command/check-failed-before",
+        ),
+        (
+            "first-check=1 run-load=0 last-check=1a last-check=1a",
+            "command/check-failed-before",
+        ),
     ] {
         assert_eq!(verdict(calls), expected, "{calls}");
     }
@@ -187,6 +214,28 @@ fn a_finding_has_the_output_without_secrets_and_is_repeated_from_elsewhere_and_a
     ended(repro.output().unwrap()).code(1);
     shell.schism(&["accept", "latest"]).code(0);
     shell.schism(&["run", "app/schism.yaml"]).code(0);
+}
+
+#[test]
+#[ignore = "long"]
+fn a_failed_run_keeps_its_scratch_files_and_one_accepted_code_hides_no_other() {
+    let shell = Shell::new();
+    let run = |code: &str| {
+        let check = format!(
+            r#"test -e $RUN_SCRATCH/a/acked || exit 0; echo '{{"code":"{code}"}}'; seq 2000; echo one; echo two; exit 1"#
+        );
+        let load = "mkdir -p $RUN_SCRATCH/a; echo 17 $APP_TOKEN >$RUN_SCRATCH/a/acked";
+        configure(&shell, json!({ "run": load, "check": check }));
+        let mut run = shell.command(&["run", "app/schism.yaml"]);
+        ended(run.env("APP_TOKEN", "pl4nted-t0ken").output().unwrap())
+    };
+    run("one-cent-off").code(1).says("| one\n     | two\n");
+    assert_eq!(shell.findings(), ["own/one-cent-off"]);
+    let kept = std::fs::read_to_string(shell.path().join("runs/latest/scratch/a/acked"));
+    assert_eq!(kept.unwrap(), "17 [redacted]\n");
+    shell.schism(&["accept", "latest"]).code(0);
+    run("one-cent-off").code(0);
+    run("all-gone").code(1);
 }
 
 #[test]

@@ -292,7 +292,11 @@ impl Caveat {
     ) -> bool {
         let explains = match self.explains.is_empty() {
             // Documented weaknesses are about what clients see. They explain a broken node only if they say so.
-            true => !crate::health::CODES.contains(&finding.code.as_str()),
+            // Nor do they know a user's own rules.
+            true => {
+                !crate::health::CODES.contains(&finding.code.as_str())
+                    && !crate::own::is_own(&finding.code)
+            }
             false => listed(&self.explains, &finding.code),
         };
         let pulled = |trigger: Trigger<'_>| {

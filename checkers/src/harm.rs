@@ -236,6 +236,7 @@ impl Harm {
     pub fn headline(self, found: &Finding) -> &'static str {
         let own = SEEN.iter().find(|it| it.0 == found.code);
         match (self, own) {
+            _ if crate::own::is_own(&found.code) => "A rule of the application is broken",
             (_, Some(own)) if self == Self::of(&found.code) => own.1,
             (Self::Isolation, _) if found.order.iter().any(|it| it.kind == Dependency::Rt) => {
                 "The answers contradict the order in which the calls ran"

@@ -32,6 +32,7 @@ pub mod offsets;
 pub mod online;
 #[cfg(test)]
 mod oracle;
+pub mod own;
 mod producer_order;
 mod queue;
 mod redelivery;

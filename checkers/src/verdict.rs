@@ -51,6 +51,9 @@ pub struct Finding {
     pub property: String,
     /// A description of what happened, for readers who do not know the property. The text names values, nodes and times.
     pub explanation: String,
+    /// The last lines that a user's program has printed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub output: Vec<String>,
     /// The object concerned, if there is one.
     pub key: Option<Key>,
     /// The calls that prove the violation, as few as could be found: the positions of their invocations, in order.
@@ -107,6 +110,7 @@ impl Finding {
             code,
             property: String::new(),
             explanation: String::new(),
+            output: Vec::new(),
             key: None,
             witness: Vec::new(),
             from: Nanos(0),

@@ -62,9 +62,10 @@ impl Plan {
             .or_else(|| sole().map(|(node, what)| format!("{what} of {node}")))
     }
 
-    /// Returns the nodes whose process this plan affects. These are the nodes with a probe for the state of the process.
+    /// Returns the nodes whose process this plan affects. These are the nodes with a probe for the state of the process, and those
+    /// of a fault of the user's own.
     pub(crate) fn processes(&self) -> impl Iterator<Item = &str> {
-        let state = |action: &&Action| action.probe.role == Role::State;
+        let state = |action: &&Action| self.lasts || action.probe.role == Role::State;
         let actions = self.actions.iter().filter(state);
         actions.map(|action| action.node.as_str())
     }

@@ -38,6 +38,9 @@ pub struct Plan {
     /// that process exclusively, but processes are not listed here: they are found through the probes of `actions`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sole: Vec<(String, ExclusiveResource)>,
+    /// Whether this is a chore with an undo: a fault of the user's own, which lasts.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lasts: bool,
     /// The actions, at most one for each node.
     pub actions: Vec<Action>,
     /// The probes that show which links are cut, and which are not.
@@ -286,6 +289,7 @@ impl Plan {
             cuts: Vec::new(),
             shaped: Vec::new(),
             sole: Vec::new(),
+            lasts: false,
             actions: Vec::new(),
             probes: Vec::new(),
             notes: Vec::new(),

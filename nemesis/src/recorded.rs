@@ -98,10 +98,12 @@ pub fn script(undo_log: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, UndoLo
             inject: Some(spec),
             seed: Some(seed),
             among,
-            was: Some(match plan.what.starts_with(plan.kind.word()) {
-                true => plan.what,
-                false => plan.to_string(),
-            }),
+            was: Some(
+                match plan.lasts || plan.what.starts_with(plan.kind.word()) {
+                    true => plan.what,
+                    false => plan.to_string(),
+                },
+            ),
             ..Line::default()
         });
     }

@@ -22,7 +22,12 @@ use crate::{FaultSpec, Kind, body::Timing};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum BadSpec {
     /// The word is not a fault.
-    #[error("unknown fault {word:?}{}: the faults are {}", meant(.nearest), known())]
+    #[error(
+        "unknown fault {word:?}{}: the faults are {}. A fault of your own is a chore with `run`, `undo` and `look` in an adapter; \
+         name it as in `faults: {{ maintenance: {{ chore: NAME }} }}`",
+        meant(.nearest),
+        known()
+    )]
     Unknown {
         /// The word.
         word: String,

@@ -2,7 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use history::{Nanos, fault::FaultId};
+use history::{
+    Nanos,
+    fault::{FaultId, FaultSpan},
+};
 
 use crate::{
     FaultView, FindingView, Report,
@@ -386,8 +389,21 @@ fn steps(report: &Report, facts: &Facts, view: &FindingView) -> String {
     numbered.collect()
 }
 
+fn words_for<'a>(facts: &'a Facts, fault: &FaultSpan) -> Option<&'a FaultWords> {
+    const OWN: FaultWords = FaultWords {
+        cause: "cause a fault of the test's own on {nodes}",
+        end: "undo it",
+        assumes: "The test's author has written this fault, and expects the system to withstand it.",
+    };
+    fault
+        .facts
+        .lasts
+        .then_some(&OWN)
+        .or(facts.faults.get(&fault.kind))
+}
+
 fn step(report: &Report, facts: &Facts, fault: &FaultView, until: Nanos) -> String {
-    let (record, words) = (&fault.span, facts.faults.get(&fault.span.kind));
+    let (record, words) = (&fault.span, words_for(facts, &fault.span));
     let nodes = match record.nodes.is_empty() {
         true => "the nodes".to_owned(),
         false => list(&record.nodes),
@@ -474,8 +490,8 @@ fn assumptions(report: &Report, facts: &Facts, until: Nanos) -> String {
             .to_owned();
     }
     let mut out = "\n## What the faults assume\n\n".to_owned();
-    for kind in BTreeSet::from_iter(faults.iter().map(|fault| &fault.span.kind)) {
-        if let Some(words) = facts.faults.get(kind) {
+    for (kind, fault) in BTreeMap::from_iter(faults.iter().map(|it| (it.span.name(), &it.span))) {
+        if let Some(words) = words_for(facts, fault) {
             let disk = if kind == POWER {
                 facts.disk.as_str()
             } else {

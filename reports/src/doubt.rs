@@ -55,8 +55,13 @@ pub(crate) fn examine(
         .iter()
         .filter(|s| matches!(s.outcome, Status::Info(_)))
         .count() as u64;
+    let is_own = checkers::own::is_own(&finding.code);
     match unknown {
         _ if witness.is_empty() => {}
+        1.. if is_own => doubts.push(Doubt::open(format!(
+            "the outcome of {} of the proof is unknown; your checker must allow for both",
+            count(unknown, "call", "calls")
+        ))),
         0 => doubts.push(Doubt::settled(
             "every call of the proof ended, and its outcome is known",
         )),
@@ -71,7 +76,7 @@ pub(crate) fn examine(
         doubts.push(Doubt::open(
             "the history comes from a file; its order of events is taken as given",
         ));
-    } else if finding.witness.is_empty() {
+    } else if finding.witness.is_empty() && !is_own {
         doubts.push(Doubt::settled(
             "no fault excuses this, and the target does not declare it as intended",
         ));

@@ -133,6 +133,9 @@ fn clean(mut f: FaultSpan) -> FaultSpan {
     let probe = |p: Option<(bool, String)>| p.map(|(ok, how)| (ok, inert(&how, VALUE)));
     let names = |v: Vec<String>| -> Vec<String> { v.iter().map(|n| inert(n, VALUE)).collect() };
     f.kind = inert(&f.kind, VALUE);
+    for name in &mut f.facts.chores {
+        *name = inert(name, VALUE);
+    }
     f.what = inert(&f.what, VALUE);
     f.nodes = names(f.nodes);
     f.sides = f.sides.into_iter().map(names).collect();

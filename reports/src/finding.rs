@@ -278,7 +278,12 @@ impl FindingView {
     pub fn size(&self, of: Counts) -> String {
         use crate::number::{count, grouped};
         let rows = self.rows.len() as u64 + self.missing;
-        if self.finding.witness.is_empty() && self.finding.property == "available" {
+        if checkers::own::is_own(&self.finding.code) && !self.finding.minimal {
+            match rows {
+                0 => "Your checker names no calls".to_owned(),
+                _ => format!("Your checker names {rows} of {} calls", grouped(of.total())),
+            }
+        } else if self.finding.witness.is_empty() && self.finding.property == "available" {
             "The evidence is the count of all calls".to_owned()
         } else if self.finding.witness.is_empty() {
             "The evidence comes from the nodes, not from calls".to_owned()
@@ -405,6 +410,9 @@ fn clean(mut f: Finding) -> Finding {
     f.confidence = inert(&f.confidence, VALUE);
     for name in f.nodes.iter_mut().chain(&mut f.workload) {
         *name = inert(name, VALUE);
+    }
+    for line in &mut f.output {
+        *line = inert(&line.replace('\t', "    "), PROSE);
     }
     for step in &mut f.order {
         step.because = inert(&step.because, PROSE);

@@ -44,7 +44,7 @@ pub(crate) fn drawing(report: &Report) -> String {
             x(fault.end(report.series.until)),
             class,
         );
-        place(&mut rows, &fault.span.kind, bar);
+        place(&mut rows, fault.span.name(), bar);
     }
     let left_out = rows.len().saturating_sub(MAX_ROWS);
     rows.truncate(MAX_ROWS);

@@ -83,6 +83,9 @@ pub struct WorkloadMeta {
     pub folder: String,
     /// Whether its clients call steadily, while the schedule steers those of another workload.
     pub is_beside: bool,
+    /// The path of the user's checker, as it was when the run began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checker: Option<String>,
 }
 
 /// How a story moves from step to step.

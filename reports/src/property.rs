@@ -18,6 +18,7 @@ pub(crate) fn violated(property: &str) -> String {
         "log" => "different logs for different clients",
         "monotonic" => "not in real-time order",
         "mutual-exclusion" => "not mutually exclusive",
+        checkers::own::PROPERTY => "against your own rule",
         "producer-order" => "not in the order in which it was sent",
         "running" => "did not keep running",
         "self-consistent" => "the system doubts itself",

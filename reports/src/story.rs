@@ -73,7 +73,7 @@ fn faults(report: &Report) -> Option<String> {
     // For each kind of fault: the number of planned faults, and the number of injected ones.
     let mut kinds: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
     for fault in &report.faults {
-        let (planned, injected) = kinds.entry(&fault.span.kind).or_default();
+        let (planned, injected) = kinds.entry(fault.span.name()).or_default();
         *planned += 1;
         *injected += u64::from(fault.span.injected.is_some());
     }

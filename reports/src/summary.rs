@@ -274,15 +274,22 @@ fn details(report: &Report, view: &FindingView, run: Option<&str>) -> String {
     out
 }
 
+/// Returns what a user's program has printed, as a block.
+fn output(lines: &[String]) -> String {
+    let each = Vec::from_iter(lines.iter().map(|it| crate::escape::markdown_in_html(it)));
+    String::from_iter((!lines.is_empty()).then(|| format!("<pre>{}</pre>\n\n", each.join("\n"))))
+}
+
 /// Returns the explanation of a finding, its time, and the calls that prove it.
 pub(crate) fn proof(report: &Report, view: &FindingView) -> String {
     let mut out = format!(
-        "{}\n\n**When.** {}\n\n",
+        "{}\n\n{}**When.** {}\n\n",
         match &crate::gist::points(&view.finding.explanation)[..] {
             [one] => markdown(one),
             points =>
                 Vec::from_iter(points.iter().map(|it| format!("- {}", markdown(it)))).join("\n"),
         },
+        output(&view.finding.output),
         markdown(&view.when)
     );
     for during in view.during.iter().take(10) {

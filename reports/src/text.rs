@@ -266,6 +266,9 @@ fn explanation(out: &mut String, report: &Report, view: &FindingView, style: Sty
             .for_each(|it| wrap(out, &format!("- {it}"), INDENT, style)),
         _ => wrap(out, &view.finding.explanation, INDENT, style),
     }
+    for line in &view.finding.output {
+        out.push_str(&format!("{:INDENT$}| {line}\n", ""));
+    }
 }
 
 fn finding(out: &mut String, report: &Report, view: &FindingView, style: Style) {

@@ -1,6 +1,6 @@
 //! Tests adapters, the files and programs that tell schism how to call a database. The adapters call a real etcd, a real Redis, and
 //! a mock of Couchbase. Correct adapters must pass the checks of `schism adapter test`. Each wrong adapter has one deliberate
-//! defect (a *lie*), and must fail the check for that defect. Only the tests in `lab`, `library` and `safety` need root.
+//! defect (a *lie*), and must fail the check for that defect. Only the tests in `lab`, `library`, `own_faults` and `safety` need root.
 
 mod couchbase;
 mod health;
@@ -8,6 +8,8 @@ mod lab;
 mod library;
 mod lies;
 mod losses;
+#[cfg(feature = "redis")]
+mod own_faults;
 mod receivers;
 mod runs;
 mod safety;

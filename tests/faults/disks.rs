@@ -22,7 +22,8 @@ const SHORT: [&str; 4] = ["--time", "3s", "--set", "run.synced_start=true"];
 fn a_bug_report_says_what_the_power_failure_took_and_real_filesystems_confirm_it() {
     let _alone = root::alone(&NEEDS);
     let shell = Shell::new();
-    let script = format!("{{ at: 1s, inject: maintenance, for: 100ms }}, {POWER}");
+    let script =
+        format!("{{ at: 1s, inject: maintenance }}, {{ at: 1100ms, heal: maintenance }}, {POWER}");
     run(&shell, "none", &script, &SHORT)
         .code(1)
         .says("2 verified");

@@ -162,7 +162,7 @@ fn a_start_that_works_does_not_hide_a_crash_at_the_start_before() {
 fn a_chore_on_a_dead_node_does_not_count_its_exit_again() {
     let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
-    let chore = "{ at: 3s, inject: maintenance, for: 200ms }";
+    let chore = "{ at: 3s, inject: maintenance }";
     run(&shell, "aborts", chore, &[]).code(1).says("n1 crashed");
     assert!(read(&shell, "faults.jsonl").contains("the process on n1 had already ended"));
     let health = read(&shell, "health.jsonl");

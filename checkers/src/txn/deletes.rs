@@ -357,6 +357,7 @@ impl<'a> Search<'a> {
                 .to_owned(),
             more: 0,
             earliest: None,
+            output: Vec::new(),
             ..finding
         }
     }

@@ -34,6 +34,7 @@ use self::bound::Checkers;
 use crate::{
     Ask,
     account::{HISTORY, close_checks},
+    checker,
     crashes::Tally,
     end::{End, OfRuns},
     health,
@@ -65,6 +66,12 @@ pub struct RunRecord {
     pub focus: Option<u64>,
     /// The witnesses of the findings in the run's verdict, if it has one already. [`run`](crate::run) reads them.
     pub stored_proofs: Vec<Vec<Index>>,
+    /// Where the verdict of the user's checker comes from.
+    pub checker: checker::Source,
+    /// Whether the run is over, and gets the answer of its checker as a file if it lacks that.
+    pub records_answer: bool,
+    /// That answer. [`run`](crate::run) gets it.
+    pub answer: Option<checker::Answer>,
 }
 
 /// How the checks of every run apply to a kind of history.
@@ -243,8 +250,10 @@ impl Judge<'_> {
         } = self.pass_over_calls(nodes.may_be_down);
         earliest::prove(&mut checks, self.case.calls, self.circumstances, self.scene);
         let mut account = health.account.clone().unwrap_or_default();
-        if let Some(own) = checks.first() {
-            let by = format!("judged by {}", own.name);
+        let answer = self.circumstances.answer.as_ref();
+        let first = checks.first().map(|it| it.name.as_str());
+        if let Some(name) = first.or(answer.map(|_| checker::NAME)) {
+            let by = format!("judged by {name}");
             account.report(Sort::Check, HISTORY, State::Done, by);
         }
         let end = End {
@@ -256,6 +265,7 @@ impl Judge<'_> {
             budget: self.budget,
         };
         end.judge(of_runs, &mut checks, &mut account);
+        checks.extend(answer.map(|it| it.check(self.case.calls.table, meta)));
         for check in &mut checks {
             messages::explain(&mut check.verdict, messages, faults);
         }

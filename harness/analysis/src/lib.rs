@@ -5,6 +5,7 @@
 
 pub mod account;
 pub mod calls;
+pub mod checker;
 pub mod crashes;
 mod end;
 pub mod guesses;
@@ -380,6 +381,7 @@ pub fn run(dir: &Path, own: &Path, circumstances: RunRecord) -> Result<Judged, F
 fn run_here(dir: &Path, own: &Path, mut circumstances: RunRecord) -> Result<Judged, Failure> {
     circumstances.crashes = crashes::Tally::read(dir);
     circumstances.stored_proofs = record::proofs(dir);
+    circumstances.answer = checker::of_run(dir, own, &circumstances)?;
     let subject = named(&circumstances.meta.workload)?;
     let expect = subject.expectation(Some(&circumstances.meta.expectation))?;
     let ask = Ask {

@@ -10,7 +10,7 @@
 //! If several states are possible, all are kept. An order of calls is valid if at least one state is left after the last call.
 //! Answers are cached, so that no question is asked twice.
 
-mod process;
+pub(crate) mod process;
 
 use std::{
     collections::{BTreeSet, HashMap},

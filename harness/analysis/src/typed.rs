@@ -2,6 +2,7 @@
 
 use std::{
     any::Any,
+    borrow::Cow,
     io::{self, Write},
     path::Path,
 };
@@ -25,6 +26,7 @@ use workloads::{
 
 use super::Ask;
 use crate::{
+    checker::{Answer, Source},
     end::OfRuns,
     judge,
     judge::{About, Case, Rules, bound::Bound},
@@ -118,8 +120,22 @@ pub(crate) fn linearizable<O: Codec>(
     import: Import<O>,
     judge: MakesJudge<O>,
 ) -> Opening {
+    with_judge(from, how, import, Some(judge))
+}
+
+/// Reads a file as a history for which there is no built-in checker.
+pub(crate) fn unjudged<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>) -> Opening {
+    with_judge(from, how, import, None)
+}
+
+fn with_judge<O: Codec>(
+    from: From<'_>,
+    how: &Reading,
+    import: Import<O>,
+    judge: Option<MakesJudge<O>>,
+) -> Opening {
     let by = By {
-        judge: Some(judge),
+        judge,
         checkers: None,
         alone: |_, part, _| (part, None),
         durability: |_| None,
@@ -276,7 +292,19 @@ impl<O: Codec> Opened<O> {
 
 impl<O: Codec> DynHistory for Opened<O> {
     fn judge(&self, ask: &Ask) -> Result<Report, Failure> {
-        Ok(self.report(&self.checks(ask)?, None, ask))
+        let (checks, mut ask) = (self.checks(ask)?, Cow::Borrowed(ask));
+        // Each reading of a file is another history.
+        if let Source::Named {
+            program,
+            workload: None,
+        } = &ask.circumstances.checker
+            && ask.circumstances.judged.is_none()
+        {
+            let write = |out: &mut dyn Write| self.write(Notation::Journal, out);
+            let answer = Answer::ask(program, &ask.circumstances.meta, write)?;
+            ask.to_mut().circumstances.answer = Some(answer);
+        }
+        Ok(self.report(&checks, None, &ask))
     }
 
     fn checkers(&self, ask: &Ask) -> Result<(Vec<About>, Vec<About>), Failure> {

@@ -11,6 +11,8 @@ use serde::{
     de::{self, DeserializeSeed, Error as _, MapAccess, Visitor},
 };
 
+use super::checker_key::WithChecker;
+
 /// A deserializer for a key that must be in the given list.
 struct OneOf(&'static [&'static str]);
 
@@ -104,9 +106,17 @@ pub(super) fn workloads_in<E: de::Error>(text: &str) -> Result<Vec<&'static str>
 
 /// The settings of workloads, by name.
 #[derive(Debug, Clone, Default)]
-pub struct Workloads(BTreeMap<&'static str, Settings>);
+pub struct Workloads(
+    BTreeMap<&'static str, Settings>,
+    BTreeMap<&'static str, String>,
+);
 
 impl Workloads {
+    /// Returns the path of the user's checker of a workload.
+    pub fn checker(&self, workload: &str) -> Option<&str> {
+        self.1.get(workload).map(String::as_str)
+    }
+
     /// Returns the settings of a workload.
     pub fn of(&self, name: WorkloadName) -> Option<Settings> {
         let said = self.0.get(name.0).cloned();
@@ -126,12 +136,18 @@ impl<'de> Deserialize<'de> for Workloads {
                 f.write_str("a map of workloads, each with its own values")
             }
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Workloads, A::Error> {
-                let mut all = BTreeMap::new();
+                let (mut all, mut checkers) = (BTreeMap::new(), BTreeMap::new());
                 let names = || OneOf(analysis::driven());
                 while let Some(name) = map.next_key_seed(names())? {
-                    all.insert(name, map.next_value_seed(Own(name))?);
+                    let (settings, checker) = match name {
+                        // Its `check` is a shell command.
+                        clients::command::NAME => (map.next_value_seed(Own(name))?, None),
+                        _ => map.next_value_seed(WithChecker(Own(name)))?,
+                    };
+                    all.insert(name, settings);
+                    checkers.extend(checker.map(|it| (name, it)));
                 }
-                Ok(Workloads(all))
+                Ok(Workloads(all, checkers))
             }
         }
         from.deserialize_map(Each)

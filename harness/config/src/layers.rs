@@ -47,6 +47,8 @@ pub enum Origin {
 impl Origin {
     /// The origin of every value that a hunt sets.
     pub const HUNT: Self = Self::Flag("schism hunt");
+    /// The origin of every value that `schism shrink` sets.
+    pub const SHRINK: Self = Self::Flag("schism shrink");
     /// The origin of a value that is set because the baseline accepts findings.
     pub const BASELINE: Self = Self::Flag("--baseline");
 }

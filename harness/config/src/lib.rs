@@ -9,6 +9,7 @@ mod at;
 mod attach;
 mod cases;
 mod changed;
+mod checker_key;
 mod clients;
 mod complaint;
 mod consent;

@@ -47,6 +47,7 @@ impl Config {
                 format!("workloads/{name}")
             },
             is_beside: at > 0,
+            checker: self.workloads.checker(name).map(str::to_owned),
         });
         each.collect()
     }

@@ -12,7 +12,7 @@ use exit::Failure;
 use runner::store::safe_name;
 use serde_yaml::Value;
 
-use super::{Layers, explain};
+use super::{Layers, checker_key, explain};
 
 /// The keys that name a file or a folder of this machine, apart from the adapter.
 const PATHS: [&str; 11] = [
@@ -28,6 +28,11 @@ const PATHS: [&str; 11] = [
     "cluster.ssh.key",
     "cluster.ssh.known_hosts",
 ];
+
+/// Returns those keys, and the ones that name the checkers of this configuration.
+fn path_keys(tree: &Value) -> Vec<String> {
+    [PATHS.map(str::to_owned).into(), checker_key::keys_in(tree)].concat()
+}
 
 /// Reads an adapter's file.
 pub fn read_adapter(path: &Path) -> Result<Arc<AdapterFile>, Failure> {
@@ -61,7 +66,7 @@ pub(super) fn resolve(dir: &Path, tree: &mut Value) -> Vec<String> {
         }
         adapters.push(name.clone());
     }
-    for key in PATHS.into_iter().filter(|_| dir != Path::new("")) {
+    for key in path_keys(tree).iter().filter(|_| dir != Path::new("")) {
         for path in paths_at(tree, key) {
             // Without a slash, `upgrade_to` is a version.
             if (key != "target.upgrade_to" || path.contains('/') || image::is_path(path))
@@ -192,7 +197,7 @@ impl Layers {
             Some(way(&from, &Path::new(path).canonicalize().ok()?))
         };
         let mut layers = self.with_adapter(self.adapter_path().and_then(relative));
-        for key in PATHS {
+        for key in &path_keys(&self.tree) {
             for path in paths_at(&mut layers.tree, key) {
                 if path.starts_with('/')
                     && let Some(way) = relative(path)
@@ -219,8 +224,9 @@ impl Layers {
             }
         }
         restore(&mut self.tree, &other.tree);
-        for key in PATHS
-            .into_iter()
+        for key in path_keys(&other.tree)
+            .iter()
+            .map(String::as_str)
             .chain(["target.adapter", "target.version"])
         {
             match key.split('.').try_fold(&other.tree, Value::get) {

@@ -408,6 +408,12 @@ pub trait Administration: Send + Sync {
     fn chore_to(&self, _name: &str, _from: &Node, _to: &Node) -> Option<Chore> {
         None
     }
+    /// Returns the command that undoes a chore of this node. A chore that has one is a fault which lasts: its `look` must print
+    /// something else while it is in force, and the same as before afterwards. The command can be repeated, and does no harm if the
+    /// chore never ran.
+    fn undo(&self, _node: &Node, _chore: &Chore) -> Option<Command> {
+        None
+    }
 }
 
 /// A task that operators do from time to time.

@@ -138,12 +138,21 @@ pub struct FaultEvent {
 impl FaultEvent {
     /// Returns a short description of the fault: see [`FaultSpan::label`].
     pub fn label(&self) -> String {
-        label(&self.kind, &self.what)
+        label(&self.kind, &self.what, &self.facts)
+    }
+
+    /// Returns whether the fault is a chore that nothing undoes.
+    pub fn has_no_undo(&self) -> bool {
+        self.kind == CHORES && !self.facts.lasts
     }
 }
 
-fn label(kind: &str, what: &str) -> String {
+/// The kind of fault that does chores.
+const CHORES: &str = "maintenance";
+
+fn label(kind: &str, what: &str, facts: &Facts) -> String {
     match what.strip_prefix(kind) {
+        _ if facts.lasts => what.to_owned(),
         Some(more) if more.is_empty() || more.starts_with(' ') => what.to_owned(),
         _ => format!("{kind} {what}"),
     }
@@ -195,9 +204,20 @@ pub struct FaultSpan {
 
 impl FaultSpan {
     /// Returns the kind and the action, for people: `partition {n1} | {n2 n3}`. If the action begins with the kind, returns only
-    /// the action: `kill -9 n3`.
+    /// the action: `kill -9 n3`. So it does for a fault of the user's own, whose action begins with its name.
     pub fn label(&self) -> String {
-        label(&self.kind, &self.what)
+        label(&self.kind, &self.what, &self.facts)
+    }
+
+    /// Returns the kind, or the name of a fault of the user's own.
+    pub fn name(&self) -> &str {
+        let own = self.facts.chores.first().filter(|_| self.facts.lasts);
+        own.unwrap_or(&self.kind)
+    }
+
+    /// Returns whether the fault is a chore that nothing undoes.
+    pub fn has_no_undo(&self) -> bool {
+        self.kind == CHORES && !self.facts.lasts
     }
 
     /// Returns one record per fault, in the order of their ids.
@@ -212,6 +232,7 @@ impl FaultSpan {
                 sides: e.sides.clone(),
                 began: e.time,
                 origin: e.origin,
+                facts: e.facts.clone(),
                 ..Self::default()
             });
             span.clocks.extend_from_slice(&e.clocks);

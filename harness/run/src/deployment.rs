@@ -8,6 +8,7 @@ use std::{
 
 use ::nemesis::{Capabilities, DeadMan};
 use analysis::{headroom, record::ACCESS};
+use clients::command;
 use config::{
     Config, Schedule, SeedChoice,
     size::{Size, megabytes},
@@ -17,9 +18,9 @@ use generator::Seed;
 use nodes::cluster::namespaces;
 use output::{terminal::Terminal, ui::Ui};
 use registry::RegisteredTarget;
-use reports::account::Account;
+use reports::{Conclusion, account::Account};
 use runner::store::RunDir;
-use store::recorded::{adapter_copy, tested_adapters};
+use store::recorded::{adapter_copy, own_files, tested_adapters};
 
 use crate::{
     account,
@@ -206,7 +207,11 @@ impl Deployment {
         }
         complaints.keep_in(dir.path().join(start::COMPLAINTS));
         let path = PathBuf::from(&config.target.adapter);
+        let workloads = meta.workloads.clone();
         let keep = |dir: &RunDir, size| {
+            if size == adapter_copy::Size::Small {
+                (own_files::checkers(dir, &workloads).iter()).for_each(|it| ui.warn(it));
+            }
             // The run continues even if a file of the adapter cannot be copied to the run's directory.
             for missing in adapter
                 .iter()
@@ -224,6 +229,7 @@ impl Deployment {
                 false => DeadMan::none(),
             };
         let settings = config.workloads.of(config.workload);
+        let commands = config.workloads.of(config::WorkloadName(command::NAME));
         let ready = PreparedRun {
             settings: settings.expect("every workload that the target supports has settings"),
             lacks: kit::Lacks::default(),
@@ -242,7 +248,12 @@ impl Deployment {
             logs_read: Default::default(),
             asked,
         };
-        let concluded = test(ready);
+        let (dir, concluded) = (ready.dir.clone(), test(ready));
+        let has_passed = (concluded.iter()).any(|it| it.report.conclusion == Conclusion::Pass);
+        let scratch = commands.and_then(|it| command::take_scratch(&it));
+        if let Some(scratch) = scratch.filter(|_| !has_passed) {
+            (own_files::scratch(&dir, scratch.path()).iter()).for_each(|it| ui.warn(it));
+        }
         // The nodes are removed last.
         drop(held);
         if let Some(found) = concluded.iter().find(|it| !it.report.findings.is_empty()) {

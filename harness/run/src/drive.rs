@@ -240,6 +240,8 @@ pub(super) fn circumstances(dir: &RunDir, meta: RunMeta) -> Result<RunRecord, Fa
         faults: Record::read(dir.path())?.faults,
         logs: logs::read(dir.path()),
         health: Health::read(dir.path())?,
+        checker: analysis::checker::Source::Configured,
+        records_answer: true,
         ..RunRecord::default()
     })
 }

@@ -213,6 +213,7 @@ fn faults(config: &Config, cluster: Cluster, system: &dyn System) -> Result<(), 
         return Err(config.mistake(&format!("schedule.story.{key}{at}"), &[], &why));
     }
     refuse::leaderless(config, system)?;
+    super::chores::refuse_for(config, cluster, system)?;
     let refused = |faults: &Faults| -> Vec<Refusal> {
         // The real program would be read and packed for the nodes.
         let all = preflight(faults, cluster, system, Path::new("/dev/null")).err();

@@ -7,6 +7,7 @@
 pub mod account;
 mod audit;
 pub(crate) mod changed_files;
+mod chores;
 mod context;
 #[cfg(feature = "agent")]
 mod crashes;

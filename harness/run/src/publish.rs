@@ -145,6 +145,12 @@ fn places(
         let megabytes = file.len() as f64 / 1e6;
         places.push(("report", format!("{} ({megabytes:.1} MB)", page.display())));
     }
+    let scratch = dir.path().join(store::recorded::own_files::SCRATCH);
+    places.extend(
+        scratch
+            .exists()
+            .then(|| ("scratch", scratch.display().to_string())),
+    );
     if !report.findings.is_empty() {
         let bug = dir.path().join(store::publish::bug::BUG);
         places.extend(bug.exists().then(|| ("bug", bug.display().to_string())));

@@ -1,7 +1,8 @@
 //! Runs routine maintenance on a healthy system, as an operator would: compacts away old versions of the data, or rewrites the
-//! database. Meanwhile, the node may be slow or not answer, and clients may ask for a version that was just removed.
+//! database. Meanwhile, the node may be slow or not answer, and clients may ask for a version that was just removed. A chore
+//! that has an undo is a [fault of the user's own](super::own).
 
-use control::{Command, Node, TELLS};
+use control::{Chore, Command, Node, TELLS};
 use rand::{SeedableRng, seq::IndexedRandom};
 use rand_pcg::Pcg64;
 use serde::{Deserialize, Serialize};
@@ -9,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     choice,
     on_node::{effect, line, mark, same_login},
-    process,
+    own, process,
 };
 use crate::{
     Case, Kind,
@@ -64,10 +65,10 @@ pub struct Maintenance {
 impl Fault for Maintenance {
     fn about(&self) -> About {
         About {
-            does: "does what operators do from time to time: compacts history, defragments a database",
+            does: "does what operators do from time to time: compacts history, defragments a database. An adapter's chore with `undo` is a fault of your own",
             needs: "root, a target that supports maintenance tasks, and that target's tools on the nodes",
             verified: "a value that the node reports, or its data on disk, has changed",
-            healed: "there is nothing to undo",
+            healed: "by the chore's `undo`, after which its `look` must be as before; other chores have nothing to undo",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
@@ -107,6 +108,18 @@ impl Fault for Maintenance {
 }
 
 impl Maintenance {
+    /// Returns the fault that does this chore.
+    pub fn of(chore: &str) -> Self {
+        Self {
+            chore: vec![chore.to_owned()],
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn may_draw(&self, chore: &Chore) -> bool {
+        self.chore.is_empty() || self.chore.contains(&chore.name)
+    }
+
     /// Returns the plan, and the chore of each of its nodes. A chore that has a destination goes to one of `to`; with `must_go`, only such a chore is drawn.
     pub(crate) fn with_chores(
         &self,
@@ -124,10 +137,16 @@ impl Maintenance {
         let mut notes = Vec::new();
         let chosen = choice::processes(view, &aim, &mut rng, &mut notes)?;
         let (mut actions, mut words, mut names) = (Vec::new(), Vec::new(), Vec::new());
+        let mut lasts = false;
         for node in chosen {
-            let meant = |name: &String| self.chore.is_empty() || self.chore.contains(name);
             let mut chores = administration.chores(node);
-            chores.retain(|chore| meant(&chore.name));
+            chores.retain(|chore| self.may_draw(chore));
+            // A fault of the user's own is the same on all its nodes.
+            chores.retain(|chore| match names.first() {
+                Some(first) if lasts => chore.name == *first,
+                Some(_) => administration.undo(node, chore).is_none(),
+                None => true,
+            });
             let ways = |name: &str| {
                 Vec::from_iter(
                     to.iter()
@@ -154,6 +173,11 @@ impl Maintenance {
                 chore.name,
                 String::from_iter(way.map(|it| format!(" to {}", it.0)))
             ));
+            if let Some(undo) = administration.undo(node, chore) {
+                lasts = true;
+                actions.push(own::action(view, node, (chore, &undo), &mark)?);
+                continue;
+            }
             actions.push(Action {
                 node: node.name.clone(),
                 apply: script(APPLY, &[&look, &run, TELLS])
@@ -166,6 +190,7 @@ impl Maintenance {
             nodes: actions.iter().map(|action| action.node.clone()).collect(),
             actions,
             notes,
+            lasts,
             ..Plan::new(Kind::Maintenance, words.join(", "))
         };
         Ok((plan, names))

@@ -21,6 +21,7 @@ mod membership;
 mod memory;
 mod move_leader;
 pub(crate) mod on_node;
+pub(crate) mod own;
 mod own_links;
 mod packets;
 mod partition;

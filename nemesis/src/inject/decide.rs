@@ -127,6 +127,7 @@ impl Injector {
             chores,
             silent,
             cut: plan.cut,
+            lasts: plan.lasts,
             ..spec.facts(seed, None)
         };
         state.enter(fault, &plan, &facts);

@@ -181,7 +181,8 @@ impl Injector {
             true => self.dead_among(&plan.nodes),
             false => Vec::new(),
         };
-        let allowances = spec.allowances(Some(seed));
+        let mut allowances = spec.allowances(Some(seed));
+        allowances.extend(plan.lasts.then(crate::faults::own::allowance));
         if !allowances.is_empty() {
             let excused = ProcessEvent::Excused(fault, plan.nodes.clone(), allowances);
             self.process_monitor.tell(excused);
@@ -209,6 +210,7 @@ impl Injector {
         self.disarm(fault);
         let refusals = Vec::from_iter(errors.iter().filter_map(executor::refusal));
         facts.timed_out = plan.kind == Kind::Maintenance
+            && !plan.lasts
             && !errors.is_empty()
             && errors.iter().all(executor::is_timeout);
         errors.retain(|_| !facts.timed_out);

@@ -17,7 +17,12 @@ use super::{
     executor,
     verify::{self, Phase},
 };
-use crate::{Kind, PendingUndo, UndoLog, plan::Plan, undo_log::UndoLogError, upload};
+use crate::{
+    Kind, PendingUndo, UndoLog,
+    plan::{Expect, Plan},
+    undo_log::UndoLogError,
+    upload,
+};
 
 /// The result of healing from an undo log.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -39,6 +44,8 @@ pub struct Settled {
     pub what: String,
     /// The name of the node.
     pub node: String,
+    /// Whether it is a chore without an undo, of which only schism's own note was removed.
+    pub stays: bool,
     /// Whether the node was already healed, by its own timer or by a restart.
     pub already: bool,
     /// Whether a probe (a check of the node's actual state) has verified that the effect of the fault is gone.
@@ -101,6 +108,8 @@ pub fn heal_ledger(
                         kind,
                         what,
                         node,
+                        stays: kind == Kind::Maintenance
+                            && owed.action.probe.after == Expect::Anything,
                         already,
                         verified,
                     });

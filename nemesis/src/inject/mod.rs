@@ -38,7 +38,7 @@ use control::{Cluster, Command, Net, RemoteExt, System};
 pub(crate) use executor::at_once;
 use history::{
     ClockReading, Nanos, Outcome, Reason,
-    fault::{FaultEvent, FaultId, FaultStep, Origin, Skipped},
+    fault::{Facts, FaultEvent, FaultId, FaultStep, Origin, Skipped},
 };
 pub use leftovers::{HealReport, Left, Settled, heal_ledger};
 use parking_lot::Mutex;
@@ -487,7 +487,8 @@ impl Injector {
         // show its chore.
         let is_cut_short = || {
             let busy = self.registry.lock().busy_for(plan.kind);
-            plan.kind == Kind::Maintenance && plan.nodes.iter().any(|node| busy.contains_key(node))
+            let is_hit = |node| busy.get(node).is_some_and(|it| *it != fault);
+            plan.kind == Kind::Maintenance && plan.nodes.iter().any(is_hit)
         };
         let stop = || phase == Phase::During && (self.registry.closed() || is_cut_short());
         let seen = std::thread::scope(|scope| {
@@ -575,6 +576,10 @@ impl Injector {
             what: plan.what.clone(),
             nodes: plan.nodes.clone(),
             sides: plan.sides.clone(),
+            facts: Facts {
+                lasts: plan.lasts,
+                ..Facts::default()
+            },
             detail,
             ..FaultEvent::default()
         }

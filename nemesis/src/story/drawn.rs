@@ -114,7 +114,12 @@ fn chores(injector: &Injector, faults: &Faults) -> Vec<Chore> {
             (from.name.clone(), ends.map(|it| it.name.clone()).collect())
         };
         let places = nodes.iter().filter(has_it).map(place).collect();
-        Chore { name, places }
+        let lasts = crate::Maintenance::of(&name).lasts(nodes, &**system) == Some(true);
+        Chore {
+            name,
+            places,
+            lasts,
+        }
     };
     super::chores(injector, faults)
         .into_iter()

@@ -98,8 +98,17 @@ impl StoryInterpreter<'_> {
                         .iter()
                         .all(|it| it.name != *name)
             };
-            return std::iter::from_fn(|| walker.next(&self.node_states))
-                .find(|it| !is_foreign(it));
+            if let Some(step) = quiet.bound.pop_front() {
+                return Some(step);
+            }
+            let step =
+                std::iter::from_fn(|| walker.next(&self.node_states)).find(|it| !is_foreign(it))?;
+            if self.lasts(&step) {
+                quiet.bound = [Verb::Calls(5), Verb::End(step.verb.kind())]
+                    .map(Step::of)
+                    .into();
+            }
+            return Some(step);
         }
         while quiet.bound.is_empty() {
             let Some(written) = self.due.pop_front() else {

@@ -102,7 +102,7 @@ pub enum Verb {
     Cut,
     /// Connects it again.
     Heal,
-    /// Does the chore with this name.
+    /// Does the chore with this name. One that has an undo lasts until `restore`.
     Chore(String),
     /// Replaces a member with an empty one.
     Replace,
@@ -424,7 +424,7 @@ impl Step {
             | Verb::Replace
             | Verb::Shrink
             | Verb::Grow
-            | Verb::Lead => self.is_single(),
+            | Verb::Lead => self.is_single() && self.lasting.is_none(),
             _ => false,
         }
     }
@@ -598,7 +598,7 @@ impl Step {
             );
         let joints: &[&str] = match step.verb {
             Verb::Elect => &["among"],
-            Verb::Chore(_) => &["to"],
+            Verb::Chore(_) => &["to", FOR],
             Verb::Inject(_) => &[AS, FOR],
             _ if of_links => &["to", "and"],
             _ => &[],
@@ -627,19 +627,21 @@ impl Step {
                     .map_err(|e| format!("names no variety of {kind}: {e}"))?;
                 step.how = Some(how.to_owned());
             }
-            if words.next_if_eq(&FOR).is_some() {
-                let time = words.next().and_then(While::read);
-                step.lasting =
-                    Some(time.ok_or("needs a time after \"for\", such as 50ms or 0.5T")?);
-            }
-            if has_moment && step.lasting.is_some() {
-                return Err("waits for a moment, and so must be ended by a later step".to_owned());
-            }
-        } else if let Some(joint) = words.next_if(|it| joints.contains(it)) {
+        } else if let Some(joint) = words.next_if(|it| *it != FOR && joints.contains(it)) {
             let others = words
                 .next()
                 .ok_or_else(|| format!("needs nodes after {joint:?}"))?;
             (step.others, step.is_one_way) = (Some(others.to_owned()), joint == "to");
+        }
+        if words
+            .next_if(|it| *it == FOR && joints.contains(it))
+            .is_some()
+        {
+            let time = words.next().and_then(While::read);
+            step.lasting = Some(time.ok_or("needs a time after \"for\", such as 50ms or 0.5T")?);
+        }
+        if has_moment && step.lasting.is_some() {
+            return Err("waits for a moment, and so must be ended by a later step".to_owned());
         }
         let is_fault = step.verb.kind().is_some();
         let is_unnamed = step.role.is_none() && step.node.is_none();

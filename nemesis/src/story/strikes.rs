@@ -65,6 +65,7 @@ impl StoryInterpreter<'_> {
             _ => step.verb.kind().filter(|it| *it != Kind::Partition)?,
         };
         Some(match kind {
+            Kind::Maintenance if self.lasts(step) => Verb::Restore,
             Kind::Maintenance | Kind::MoveLeader | Kind::RollingRestart | Kind::Upgrade => {
                 return None;
             }
@@ -76,6 +77,12 @@ impl StoryInterpreter<'_> {
             Kind::Membership => Verb::Grow,
             _ => Verb::Restore,
         })
+    }
+
+    /// Returns whether a step begins a fault of the user's own.
+    pub(super) fn lasts(&self, step: &Step) -> bool {
+        let (cluster, system) = self.injector.cluster_and_system();
+        matches!(step.fault(self.faults), Some(FaultSpec::Maintenance(it)) if it.lasts(cluster.nodes(), &**system) == Some(true))
     }
 
     /// Returns whether a node is under a fault that this verb ends.

@@ -15,6 +15,7 @@ fn joined(mut all: Vec<Report>) -> Report {
         together::set_apart(report, &["nodes".to_owned()], earlier);
         *earlier.get_or_insert(0) += report.findings.len();
         levels.push(schism_reports::WorkloadMeta {
+            checker: None,
             name: name.to_owned(),
             expectation: "linearizable".to_owned(),
             ..Default::default()

@@ -651,6 +651,11 @@ impl Administration for Launched {
         self.plan(node).chores.clone()
     }
 
+    fn undo(&self, node: &Node, chore: &Chore) -> Option<Command> {
+        let mut all = self.plan(node).undos.iter();
+        all.find(|it| it.0 == *chore).map(|it| it.1.clone())
+    }
+
     fn chore_to(&self, name: &str, from: &Node, to: &Node) -> Option<Chore> {
         self.plan(from)
             .chores_to

@@ -77,6 +77,8 @@ pub(crate) struct Plan {
     /// The commands that hand the leadership to the nodes of these names.
     pub(crate) moves: BTreeMap<String, Command>,
     pub(crate) chores: Vec<Chore>,
+    /// The chores that have an undo, also those with other destinations, each with its undo.
+    pub(crate) undos: Vec<(Chore, Command)>,
     /// The chores with a destination, by their names and that node's.
     pub(crate) chores_to: BTreeMap<(String, String), Chore>,
     pub(crate) changes: Option<Changes>,
@@ -214,18 +216,30 @@ impl Plan {
             let scope = scope.with("to", site.described(to));
             moves.insert(to.name.clone(), script_in(&scope, "move_leader", moving)?);
         }
-        let (mut chores, mut chores_to) = (Vec::new(), BTreeMap::new());
+        let (mut chores, mut chores_to, mut undos) = (Vec::new(), BTreeMap::new(), Vec::new());
         for (name, chore) in &operations.chores {
             let key = format!("chores.{name}");
-            let filled = |scope: &Scope| {
-                Ok::<_, String>(Chore {
+            let mut filled = |scope: &Scope| {
+                let text = |it: &Script| it.0.fill(scope).unwrap_or_default();
+                let undo = chore
+                    .undo
+                    .as_ref()
+                    .map(|it| format!("\n# To undo it:\n{}", text(it)));
+                let filled = Chore {
                     name: name.clone(),
                     run: script_in(scope, &key, &chore.run)?
-                        .telling(&chore.run.0.fill(scope).unwrap_or_default()),
+                        .telling(&(text(&chore.run) + &undo.unwrap_or_default())),
                     look: script_in(scope, &key, &chore.look)?
                         .idempotent()
                         .deadline(ASKING),
-                })
+                };
+                if let Some(undo) = &chore.undo {
+                    undos.push((
+                        filled.clone(),
+                        script_in(scope, &format!("{key}.undo"), undo)?,
+                    ));
+                }
+                Ok::<_, String>(filled)
             };
             if chore.to.is_some() && (layout.is_empty() || !chore.run.0.has("to")) {
                 return Err(format!(
@@ -316,6 +330,7 @@ impl Plan {
             known_as: known_as(node),
             primary: file.primary.clone().map(|it| it.0),
             chores_to,
+            undos,
             healthy: healthy
                 .map(|it| asks("launch.healthy", it, ASKING))
                 .transpose()?,

@@ -84,6 +84,7 @@ impl<'a, O: Codec> Survey<'a, O> {
             sifting,
             witnesses: findings
                 .flat_map(|finding| finding.witness.iter().copied())
+                .chain(circumstances.answer.iter().flat_map(|it| it.events()))
                 .collect(),
             overview: Overview::new(&circumstances.meta, nodes, &circumstances.faults),
             durability,
@@ -204,7 +205,8 @@ impl<O: Codec> Listener<O> for Survey<'_, O> {
             durability.record(call, &(reads.from..=reads.until));
         }
         self.picked.extend(picked);
-        if is_needed || self.witnesses.contains(&call.invoked) || self.is_in_focus(&call) {
+        let mut events = [call.invoked].into_iter().chain(call.completed);
+        if is_needed || events.any(|it| self.witnesses.contains(&it)) || self.is_in_focus(&call) {
             self.kept.push(call.clone());
         }
         let changes = (self.classifier.changes)(&call.call);

@@ -341,6 +341,7 @@ impl Ui {
         match (event.step, event.ok) {
             (FaultStep::Inject, true) => line(&format!("{name}: injected")),
             (FaultStep::Verify, true) => line(&format!("{name}: verified, {detail}")),
+            (FaultStep::HealVerify, true) if event.has_no_undo() => {}
             (FaultStep::HealVerify, true) => line(&format!("{name}: healed")),
             (FaultStep::Plan, false) => self.note(&format!("{} skipped: {detail}", event.kind)),
             (_, false) => self.warn(&format!("{name}: {:?} failed: {detail}", event.step)),

@@ -18,7 +18,7 @@ use serde::Serialize;
 use serde_json::Value;
 use store::publish::{baseline, rejudge, rejudge::no_finding};
 
-use crate::commands::{certificate, folder, folder::Checked, minimal, several};
+use crate::commands::{certificate, folder, folder::Checked, minimal, own_checker, several};
 
 /// Checks the given runs and files.
 pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failure> {
@@ -45,6 +45,7 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
         Some("auto") => None,
         Some(model) => Some(analysis::of_model(model)?),
     };
+    let told = own_checker::subject(args, told)?;
     if !args.separate {
         several::refuse_parts(&args.what)?;
     }
@@ -97,7 +98,7 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
         let card = text::card(report, number, style);
         let card = card.ok_or_else(|| no_finding(one, number, report))?;
         match &args.minimal {
-            Some(to) => minimal::minimal(one, &judged, number, to, terminal)?,
+            Some(to) => minimal::minimal(one, &judged, number, (to, Some(args)), terminal)?,
             None => terminal.print(&card),
         }
     } else {
@@ -202,7 +203,10 @@ pub(super) fn judge(
         .iter()
         .find(|(_, given)| *given)
         .map(|(option, _)| *option);
-    if let Some(option) = args.reading.given().or(own) {
+    let mut reading = args.reading.clone();
+    // It says whose history the checker gets.
+    reading.workload.take_if(|_| args.checker.is_some());
+    if let Some(option) = reading.given().or(own) {
         let history = analysis::record::journal(dir.path());
         return Err(Failure::usage(format!(
             "{option} works only with history files, because a run is checked with its own settings; this run's history file is {}",
@@ -217,8 +221,8 @@ fn sealed(dir: &RunDir, args: &CheckArgs, terminal: &Terminal) -> Result<Judged,
     let runs = terminal.store()?.list()?;
     let entry = runs.into_iter().find(|run| run.path == dir.path());
     // Write a verdict only if the run was killed and is in the current folder of runs. A run in progress writes its own verdict.
-    if entry.is_none_or(|run| run.state != RunState::Interrupted) {
-        return rejudge::run(dir, terminal);
+    if entry.is_none_or(|run| run.state != RunState::Interrupted) || args.checker.is_some() {
+        return rejudge::with_checker(dir, &own_checker::of_run(dir, args, terminal)?, terminal);
     }
     if !dir.path().join(META).exists() {
         return Err(Failure::usage(format!(
@@ -228,7 +232,8 @@ fn sealed(dir: &RunDir, args: &CheckArgs, terminal: &Terminal) -> Result<Judged,
     }
     let exit = |report: &Report| Ok(exit_of(report, args, terminal)?.0);
     let ui = Ui::new(terminal, Progress::None, Loudness::Quiet, false);
-    rejudge::judge_and_seal(dir, &exit, args.on_unknown, terminal, &ui)
+    let checker = own_checker::of_run(dir, args, terminal)?;
+    rejudge::judge_and_seal(dir, &exit, &checker, args.on_unknown, terminal, &ui)
 }
 
 /// Checks a history file in any format. Only its calls are checked, because nothing else is known about the run, except
@@ -260,7 +265,11 @@ pub(super) fn file(
         expectation: expect.to_owned(),
         imported: true,
         interrupted,
-        argv: again(path, subject, args.expect.as_deref(), &reading),
+        argv: [
+            again(path, subject, args.expect.as_deref(), &reading),
+            own_checker::flag(args),
+        ]
+        .concat(),
         ..RunMeta::default()
     };
     let ask = Ask {
@@ -268,6 +277,7 @@ pub(super) fn file(
         reading,
         circumstances: RunRecord {
             meta,
+            checker: own_checker::of_file(args),
             ..RunRecord::default()
         },
         budget: Budget::default(),
@@ -286,7 +296,10 @@ pub(super) fn again(
     reading: &Reading,
 ) -> Vec<String> {
     let path = path.display().to_string();
-    let told = ["schism", "check", &path, subject.option, subject.name];
+    let mut told = vec!["schism", "check", &path];
+    if !std::ptr::eq(subject, &analysis::checker::ANY_CALLS) {
+        told.extend([subject.option, subject.name]);
+    }
     let expect = expect.into_iter().flat_map(|level| ["--expect", level]);
     let told = told.into_iter().chain(expect).map(str::to_owned);
     told.chain(reading.options()).collect()

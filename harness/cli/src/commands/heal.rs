@@ -226,6 +226,7 @@ fn tell(run: &RunDir, report: &HealReport, terminal: &Terminal) -> Option<Exit> 
     }
     for s in &report.settled {
         let how = match (s.already, s.verified) {
+            _ if s.stays => "has no undo, so its effect stays",
             (true, _) => "had already healed",
             (false, true) => "healed and verified",
             (false, false) => "undone, but not verified",

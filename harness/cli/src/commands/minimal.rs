@@ -10,21 +10,23 @@ use output::terminal::Terminal;
 use reports::RunMeta;
 use store::publish::{rejudge, rejudge::no_finding};
 
-use crate::commands::{check, export};
+use crate::commands::{check, export, own_checker};
 
 /// Writes the calls of finding `number` to the file `to`, reads them back, and checks them as if they were a whole history.
-/// `what` is the name of the run or file in which the finding was made.
+/// `what` is the name of the run or file in which the finding was made. `args` are those of `schism check`, if that has judged it.
 pub(super) fn minimal(
     what: &str,
     judged: &Judged,
     number: usize,
-    to: &Path,
+    (to, args): (&Path, Option<&args::CheckArgs>),
     terminal: &Terminal,
 ) -> Result<(), Failure> {
     if let Some(workload) = judged.report.workload_of(number) {
-        let own =
-            rejudge::of_workload(&terminal.store()?.resolve(what)?, workload, None, terminal)?;
-        return minimal(what, &own, number, to, terminal);
+        let dir = terminal.store()?.resolve(what)?;
+        let checker = args.map(|it| own_checker::of_run(&dir, it, &terminal.muted()));
+        let checker = checker.transpose()?.unwrap_or_default();
+        let own = rejudge::of_workload(&dir, workload, None, &checker, terminal)?;
+        return minimal(what, &own, number, (to, args), terminal);
     }
     let Judged {
         report,
@@ -34,9 +36,14 @@ pub(super) fn minimal(
     } = judged;
     let found = report.findings.iter().find(|view| view.number == number);
     let found = found.ok_or_else(|| no_finding(what, number, report))?;
+    let is_own = checkers::own::is_own(&found.finding.code);
     if found.finding.witness.is_empty() {
+        let why = match is_own {
+            true => "your checker names none",
+            false => "its evidence comes from the nodes",
+        };
         return Err(Failure::usage(format!(
-            "finding {number} ({}) has no calls to write, because its evidence comes from the nodes",
+            "finding {number} ({}) has no calls to write, because {why}",
             found.finding.code
         )));
     }
@@ -48,6 +55,11 @@ pub(super) fn minimal(
     }
     let part = history.part(&found.finding.witness);
     analysis::save(&*part, Notation::Journal, to)?;
+    if is_own {
+        let to = to.display();
+        terminal.say(&format!("{to} has the calls that your checker names; whether they alone show the violation is up to it\n"));
+        return Ok(());
+    }
     // What was written to a device or a pipe cannot be read back. So a temporary copy is checked instead.
     let copy = match to.is_file() {
         true => None,

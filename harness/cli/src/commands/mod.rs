@@ -31,6 +31,7 @@ pub(crate) mod merge;
 mod minimal;
 pub(crate) mod new;
 pub(crate) mod node;
+mod own_checker;
 pub(crate) mod report;
 pub(crate) mod repro;
 pub(crate) mod run;

@@ -48,7 +48,9 @@ pub(crate) fn show(args: &ShowArgs, terminal: &Terminal) -> Result<Exit, Failure
     // schism. Checking is cheap, unless the run is long.
     let is_long = analysis::long::speed(dir.path()).is_some() && dir.path().join(VERDICT).exists();
     let judged = match named {
-        Some(workload) => rejudge::of_workload(&dir, workload, focus, terminal)?,
+        Some(workload) => {
+            rejudge::of_workload(&dir, workload, focus, &Default::default(), terminal)?
+        }
         None if is_long => super::report::of_run(&dir, focus, terminal)?,
         None => rejudge::told(&dir, None, focus, terminal)?,
     };

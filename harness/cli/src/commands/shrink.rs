@@ -146,7 +146,9 @@ fn write_calls(best: &Best, to: &Path, terminal: &Terminal) -> Result<(), Failur
         .filter(|view| !view.rows.is_empty());
     let found = found.find(|view| best.shown.findings.contains(&view.number));
     match found.map(|view| view.number) {
-        Some(number) => minimal::minimal(&best.shown.dir.id(), &judged, number, to, terminal),
+        Some(number) => {
+            minimal::minimal(&best.shown.dir.id(), &judged, number, (to, None), terminal)
+        }
         None => Ok(()),
     }
 }

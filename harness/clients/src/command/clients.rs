@@ -58,7 +58,7 @@ const LAST_STARTS: usize = 2;
 /// What the preparation leaves for the clients.
 #[derive(Debug)]
 pub(super) struct Prepared {
-    scratch: TempDir,
+    pub(super) scratch: TempDir,
     first_check: Option<Outcome<Ended>>,
 }
 
@@ -152,6 +152,7 @@ impl WorkloadRunner for Starter {
         let (nodes, directory) = (&setup.nodes, &options.directory);
         let environment = Environment::new(setup.service, nodes, directory, scratch.path())?
             .with("RUN_SEED", setup.seed.0.to_string());
+        *options.scratch.lock() = Some(scratch);
         let (path, names) = (setup.dir.path().join(HISTORY), Nodes::default());
         let journal = JournalSink::<Op>::compressed_after(&path, names.clone(), setup.long_after)?;
         let mut sinks: Vec<Box<dyn Sink<Op>>> =
@@ -174,7 +175,6 @@ impl WorkloadRunner for Starter {
             cut_off: CutOff::new(nodes.len()),
             options,
             environment,
-            _scratch: scratch,
             record,
             time: setup.time,
             settle: setup.settle,
@@ -216,7 +216,9 @@ async fn once(
     is_stopped: &(dyn Fn() -> bool + Sync),
 ) -> Result<Ended, Reason> {
     let (mut session, began) = (
-        Session::start(script, environment).map_err(unstarted)?,
+        Session::start(script, environment)
+            .map_err(unstarted)?
+            .of_check(),
         Instant::now(),
     );
     let mut status = None;
@@ -322,7 +324,6 @@ impl Record {
 struct Running {
     options: Options,
     environment: Environment,
-    _scratch: TempDir,
     record: Record,
     time: Duration,
     settle: Duration,

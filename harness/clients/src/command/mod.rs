@@ -15,6 +15,7 @@ use files::duration::Time;
 use history::{History, Operation};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
+use tempfile::TempDir;
 use workloads::{Checks, Workload, reading::Assumed};
 
 pub use self::{
@@ -26,11 +27,15 @@ use crate::settings::Settings;
 /// The name of the workload.
 pub const NAME: &str = "command";
 
-/// The code of its only finding.
+/// The code of a violation for which the check prints none.
 pub const CHECK_FAILED: &str = "check-failed";
 
-/// The only property of the workload.
-const INVARIANT: &str = "own-invariant";
+/// Returns the folder `RUN_SCRATCH` of the run that has had these settings. Dropping it deletes it.
+pub fn take_scratch(settings: &Settings) -> Option<TempDir> {
+    let options = settings.of::<Commands>();
+    let unused = options.prepared.lock().take().map(|it| it.scratch);
+    options.scratch.lock().take().or(unused)
+}
 
 /// Returns the key of a command that a run needs and these settings lack, and what to do. A single source of the configuration may
 /// lack it.
@@ -68,7 +73,7 @@ impl Workload for Commands {
     const READS_BACK: bool = false;
 
     fn expects() -> Vec<&'static str> {
-        vec![INVARIANT]
+        vec![checkers::own::PROPERTY]
     }
 
     /// What the load reads is unknown. It takes the place of reads during the faults, even while it fails.
@@ -80,8 +85,8 @@ impl Workload for Commands {
         *call == Call::Run
     }
 
-    fn checkers(_: &History<Op>, _: &Assumed, _: &str) -> Checks<Op> {
-        Ok(vec![Box::new(checker::OwnCheck)])
+    fn checkers(history: &History<Op>, _: &Assumed, _: &str) -> Checks<Op> {
+        Ok(checker::checkers(history))
     }
 }
 
@@ -99,6 +104,9 @@ pub struct Options {
     /// What the preparation leaves for the clients. All copies of the settings share it.
     #[serde(skip)]
     prepared: Arc<Mutex<Option<clients::Prepared>>>,
+    /// The folder of the commands, once the load has begun.
+    #[serde(skip)]
+    scratch: Arc<Mutex<Option<TempDir>>>,
 }
 
 impl Default for Options {
@@ -112,6 +120,7 @@ impl Default for Options {
             timeout: Time(Duration::from_secs(60)),
             directory: String::new(),
             prepared: Arc::default(),
+            scratch: Arc::default(),
         }
     }
 }

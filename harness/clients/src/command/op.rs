@@ -1,5 +1,6 @@
 //! The calls in the history of the workload `command`.
 
+use checkers::own::Violations;
 use history::{Codec, Fields, Key, Operation};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -50,12 +51,18 @@ pub struct Ended {
     pub(super) status: Option<u8>,
     /// The end of its standard output and standard error.
     pub(super) output: String,
+    /// The violations that a check has printed, wherever in its output.
+    #[serde(default, skip_serializing_if = "Violations::is_empty")]
+    pub(super) violations: Violations,
+    /// Whether it has printed more codes than are kept.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_more: bool,
 }
 
 impl Ended {
     /// Returns whether this answer of a check reports a violation.
     pub(super) fn is_violation(&self) -> bool {
-        self.status.is_some_and(|status| status != 0)
+        self.status.is_some_and(|status| status != 0) || !self.violations.is_empty()
     }
 }
 

@@ -31,6 +31,9 @@ const TAIL: usize = 2000;
 /// The number of bytes that are searched for secrets before that. A secret that is cut in two would not be found.
 const KEPT: usize = 16 * TAIL;
 
+/// The number of bytes of a line that are searched for a violation.
+const LINE: usize = 16 << 20;
+
 /// A command that was started. Dropping it kills what is left of it.
 pub(super) struct Session {
     leader: Child,
@@ -40,6 +43,34 @@ pub(super) struct Session {
     kept: VecDeque<u8>,
     /// The number of bytes of all output.
     written: usize,
+    /// The violations in the output, if the command is a check.
+    reported: Option<Reported>,
+}
+
+/// Finds the violations among the other lines of a check.
+#[derive(Default)]
+struct Reported {
+    line: Vec<u8>,
+    ended: Ended,
+}
+
+impl Reported {
+    fn add(&mut self, output: &[u8]) {
+        for part in output.split_inclusive(|it| *it == b'\n') {
+            if self.line.len() < LINE {
+                self.line.extend(part);
+            }
+            if part.ends_with(b"\n") {
+                let line = String::from_utf8_lossy(&self.line);
+                if line.trim_start().starts_with('{')
+                    && let Ok(found) = serde_json::from_str(&files::secrets::quoted(&line))
+                {
+                    self.ended.has_more |= self.ended.violations.add(found).is_err();
+                }
+                self.line.clear();
+            }
+        }
+    }
 }
 
 impl Session {
@@ -71,7 +102,14 @@ impl Session {
             output,
             is_open: true,
             kept: VecDeque::new(),
+            reported: None,
         })
+    }
+
+    /// Looks for violations in the output.
+    pub(super) fn of_check(mut self) -> Self {
+        self.reported = Some(Reported::default());
+        self
     }
 
     /// Reads the output for a moment. Returns the exit status if the command has ended. As in a shell, that of a signal is above 128.
@@ -93,6 +131,7 @@ impl Session {
                     self.is_open = read > 0;
                     self.written += read;
                     self.kept.extend(&block[..read]);
+                    self.reported.iter_mut().for_each(|it| it.add(&block[..read]));
                     self.kept.drain(..self.kept.len().saturating_sub(KEPT));
                 }
             }
@@ -123,7 +162,13 @@ impl Session {
             0 => text.into_owned(),
             from => format!("(the end of {} bytes) …{}", self.written, &text[from..]),
         };
-        Ended { status, output }
+        let mut reported = self.reported.take().unwrap_or_default();
+        reported.add(b"\n");
+        Ended {
+            status,
+            output,
+            ..reported.ended
+        }
     }
 
     /// Sends a signal to all processes of the command. Returns whether there were any.

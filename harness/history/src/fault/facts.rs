@@ -18,6 +18,9 @@ pub struct Facts {
     /// The chores, in the order of their nodes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub chores: Vec<String>,
+    /// Whether the chore has an undo, and so is a fault of the user's own that lasts. Every step of such a fault has this.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lasts: bool,
     /// Whether a power failure tore a write.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub torn: bool,

@@ -13,7 +13,10 @@ use analysis::{
 };
 use campaign::Ended;
 use cause::{Cause, Occurrence};
-use checkers::health::{CODES, DIVERGED, NO_RECOVERY, NO_RESTART};
+use checkers::{
+    health::{CODES, DIVERGED, NO_RECOVERY, NO_RESTART},
+    own::is_own,
+};
 use exit::{Exit, Failure};
 use history::{Nanos, fault::FaultSpan};
 use nemesis::{Coverage, story};
@@ -264,7 +267,7 @@ impl Symptom {
 
 /// Groups the findings of a run. One lost write shows as several anomalies, so those of the history count as one symptom. Findings
 /// about nodes are one symptom if they have the same signature. So are those about watches, where each anomaly has causes of its own,
-/// unless the nodes differ, which any watch shows in many ways.
+/// unless the nodes differ, which any watch shows in many ways. Each code of a user's checker is a symptom.
 pub(super) fn symptoms(
     dir: &RunDir,
     Record { faults, meta }: &Record,
@@ -332,7 +335,8 @@ pub(super) fn symptoms(
             let is_alike = has_diverged
                 || !(is_of_a_watch(other) || is_of_a_watch(&symptom))
                 || !other.signature.is_empty() && other.signature == symptom.signature;
-            let both = other.is_in_history() && symptom.is_in_history() && is_alike;
+            let is_built_in = |it: &Symptom| it.is_in_history() && !is_own(&it.finding.code);
+            let both = is_built_in(other) && is_built_in(&symptom) && is_alike;
             other.id == symptom.id && other.signature == symptom.signature
                 || both && other.caveat.is_some() == symptom.caveat.is_some()
         };

@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use analysis::{health::Health, record::Record};
+use analysis::{checker, health::Health, record::Record};
 use args::RunArgs;
 use cause::{Cause, Need};
 use checkers::health::{CRASHED, NO_RECOVERY, NO_RESTART};
@@ -39,9 +39,6 @@ use super::{
     outcome::{Outcome, Symptom, symptoms},
     wanted::{Beyond, Wanted},
 };
-
-/// The origin that is recorded for each configuration value that `schism shrink` sets.
-const SHRINK: Origin = Origin::Flag("schism shrink");
 
 /// A run to be repeated.
 #[derive(Clone)]
@@ -192,6 +189,25 @@ impl Replay {
                 ));
             }
         }
+        for workload in &meta.workloads {
+            let key = format!("workloads.{}.check", workload.name);
+            let program = layers
+                .config()?
+                .workloads
+                .checker(&workload.name)
+                .map(PathBuf::from);
+            let copy = (program.filter(|it| !it.exists())).and_then(|it| {
+                checker::copy(dir.path(), &workload.name, &it)
+                    .canonicalize()
+                    .ok()
+            });
+            if let Some(copy) = copy.map(|it| it.display().to_string()) {
+                terminal.say(&format!(
+                    "the checker is not where it was, so the run's copy is used: {copy}\n"
+                ));
+                layers.set(&key, copy.into(), Origin::Flag("schism repro"))?;
+            }
+        }
         let report = rejudge::run(&dir, terminal)?.report;
         let counted: Vec<_> = match finding {
             None => report.findings.iter().collect(),
@@ -310,7 +326,7 @@ impl Replay {
 
     /// Sets a value of the configuration.
     pub fn set(&mut self, path: &str, value: impl Into<Value>) -> Result<(), Failure> {
-        self.layers.set(path, value.into(), SHRINK)
+        self.layers.set(path, value.into(), Origin::SHRINK)
     }
 
     /// Applies the values of `--set`.
@@ -440,7 +456,7 @@ impl Replay {
     /// Formats the run as a short configuration, whose paths are relative to `file`.
     pub fn recipe(&self, file: &Path) -> Result<String, Failure> {
         let mut layers = self.layers.clone();
-        layers.set("run.seed", run::seed_text(self.seed).into(), SHRINK)?;
+        layers.set("run.seed", run::seed_text(self.seed).into(), Origin::SHRINK)?;
         let lines = self.script()?;
         Ok(recipe::text(&layers, &lines, file)? + &self.wanted.comments())
     }
@@ -452,7 +468,7 @@ impl Replay {
             recipe::set_script(&mut layers, &recipe::outliving_a_fix(lines))?;
         }
         if rate.repeats() > 1 {
-            layers.set("repeat", rate.repeats().into(), SHRINK)?;
+            layers.set("repeat", rate.repeats().into(), Origin::SHRINK)?;
         }
         let text = layers.to_yaml(&run::seed_text(self.seed)) + &self.wanted.comments();
         files::write(file, |out| out.write_all(text.as_bytes()))
@@ -466,7 +482,7 @@ impl Replay {
         }
         let mut layers = self.layers.clone();
         if self.fast {
-            layers.set("run.fail_fast", Value::Bool(true), SHRINK)?;
+            layers.set("run.fail_fast", Value::Bool(true), Origin::SHRINK)?;
         }
         let case = launch::case(&layers, &self.config()?.faults.name(), self.seed)?;
         let interrupts =

@@ -103,7 +103,8 @@ impl Wanted {
         if !self.lines.is_empty() && !self.is_named {
             return self.lines.iter().map(|it| comment(it)).collect();
         }
-        if !self.signatures().is_empty() {
+        let is_own = |it: &Mark| checkers::own::is_own(&it.code);
+        if !self.signatures().is_empty() || self.marks.iter().any(is_own) {
             let lines = self
                 .marks
                 .iter()

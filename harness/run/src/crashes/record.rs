@@ -131,7 +131,15 @@ fn disturb(
             .map(|it| it.chores(node))
             .unwrap_or_default()
             .into_iter();
-        let new = own.find(|chore| chores.iter().all(|(_, done)| done.name != chore.name));
+        // One with an undo is a fault, and no work of a healthy system.
+        let is_work = |chore: &Chore| {
+            system
+                .administration()
+                .and_then(|it| it.undo(node, chore))
+                .is_none()
+        };
+        let new = own
+            .find(|chore| is_work(chore) && chores.iter().all(|(_, done)| done.name != chore.name));
         chores.extend(new.map(|chore| (node, chore)));
     }
     let (mut faults, pause) = (

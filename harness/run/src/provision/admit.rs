@@ -13,6 +13,12 @@ pub(crate) fn admit(entry: &RegisteredTarget, config: &Config) -> Result<(), Fai
         return Err(Failure::usage(passwords::unset(name)));
     }
     roles::admit(config)?;
+    for name in config.all_workloads() {
+        let checker = config.workloads.checker(name);
+        if let Some(why) = checker.and_then(|it| analysis::checker::refusal(it.as_ref())) {
+            return Err(config.mistake(&format!("workloads.{name}.check"), &[], &why));
+        }
+    }
     if entry.has_own_calls() {
         plain_addresses(config)?;
     }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use analysis::{Judged, health::Health, judge::RunRecord, record, record::Record};
+use analysis::{Judged, checker::Source, health::Health, judge::RunRecord, record, record::Record};
 use args::OnUnknown;
 use exit::{Exit, Failure};
 use output::{terminal::Terminal, ui::Ui};
@@ -37,6 +37,15 @@ pub fn run(dir: &RunDir, terminal: &Terminal) -> Result<Judged, Failure> {
     told(dir, None, None, terminal)
 }
 
+/// Works like [`run`], and takes the verdict of the user's checker from `checker`.
+pub fn with_checker(
+    dir: &RunDir,
+    checker: &Source,
+    terminal: &Terminal,
+) -> Result<Judged, Failure> {
+    Ok(joined(dir, parts(dir, None, None, checker, terminal)?))
+}
+
 /// Creates the report of a run from `found`, the results of an earlier check. If `found` is `None`, checks the run now. The call
 /// of the event `focus` is in the history of the result even if the run is long.
 pub fn told(
@@ -45,12 +54,16 @@ pub fn told(
     focus: Option<u64>,
     terminal: &Terminal,
 ) -> Result<Judged, Failure> {
-    let (parts, mut said) = parts(dir, found, focus, terminal)?;
+    let parts = parts(dir, found, focus, &Source::Recorded, terminal)?;
+    Ok(joined(dir, parts))
+}
+
+fn joined(dir: &RunDir, (parts, mut said): (Parts, Vec<Note>)) -> Judged {
     let mut judged = parts.joined();
     said.append(&mut judged.told);
     judged.told = said;
     judged.report = causes::told(dir.path(), judged.report);
-    Ok(judged)
+    judged
 }
 
 /// Checks a run, and returns the result of one of its workloads, which it must have. The findings have their numbers in the run.
@@ -58,9 +71,10 @@ pub fn of_workload(
     dir: &RunDir,
     workload: &str,
     focus: Option<u64>,
+    checker: &Source,
     terminal: &Terminal,
 ) -> Result<Judged, Failure> {
-    let own = parts(dir, None, focus, terminal)?.0.of(workload);
+    let own = parts(dir, None, focus, checker, terminal)?.0.of(workload);
     own.ok_or_else(|| Failure::usage(format!("{} has no workload {workload}", dir.id())))
 }
 
@@ -69,6 +83,7 @@ fn parts(
     dir: &RunDir,
     found: Option<&VerdictFile>,
     focus: Option<u64>,
+    checker: &Source,
     terminal: &Terminal,
 ) -> Result<(Parts, Vec<Note>), Failure> {
     if let Some(ended) = broken(dir) {
@@ -82,7 +97,7 @@ fn parts(
         });
     }
     let Record { faults, mut meta } = Record::read(dir.path())?;
-    let mut said = Vec::new();
+    let (mut said, mut is_over) = (Vec::new(), true);
     if !dir.path().join(VERDICT).exists() {
         let running = terminal
             .store()?
@@ -92,7 +107,7 @@ fn parts(
         if running {
             said.push(Note::from("this run is still in progress; its record so far is checked as if the run had been interrupted".to_owned()));
         }
-        meta.interrupted = true;
+        (meta.interrupted, is_over) = (true, !running);
     }
     meta.interrupted |= was_sealed_as_interrupted(dir);
     let parts = Parts::judge(
@@ -104,6 +119,8 @@ fn parts(
             logs: logs::read(dir.path()),
             health: Health::read(dir.path())?,
             focus,
+            checker: checker.clone(),
+            records_answer: is_over && !matches!(checker, Source::Recorded),
             ..RunRecord::default()
         },
         found,
@@ -129,13 +146,21 @@ pub fn seal(
     terminal: &Terminal,
     ui: &Ui,
 ) -> Result<Judged, Failure> {
-    judge_and_seal(dir, &|_| Ok(exit), on_unknown, terminal, ui)
+    judge_and_seal(
+        dir,
+        &|_| Ok(exit),
+        &Source::Recorded,
+        on_unknown,
+        terminal,
+        ui,
+    )
 }
 
 /// Checks a run and writes its verdict. `exit` computes the exit code from the report.
 pub fn judge_and_seal(
     dir: &RunDir,
     exit: &dyn Fn(&Report) -> Result<Exit, Failure>,
+    checker: &Source,
     on_unknown: OnUnknown,
     terminal: &Terminal,
     ui: &Ui,
@@ -144,7 +169,7 @@ pub fn judge_and_seal(
         // The run ended before its first call to the target. Its record is valid, but empty.
         dir.write_text(HISTORY, "")?;
     }
-    let mut judged = run(dir, terminal)?;
+    let mut judged = with_checker(dir, checker, terminal)?;
     let exit = exit(&judged.report)?;
     let store = terminal.store()?;
     let said = match pages::publish(&store, dir, &judged.report, exit, on_unknown, ui) {

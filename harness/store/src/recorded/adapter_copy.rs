@@ -18,6 +18,9 @@ const SMALL: u64 = 1 << 20;
 /// The size in bytes above which a file is never copied.
 const LARGEST: u64 = 256 << 20;
 
+/// Why a secret is not copied.
+const SECRET: &str = "it looks like a secret";
+
 /// The extensions of configuration files and their templates.
 const SETTINGS: [&str; 11] = [
     "cfg",
@@ -90,26 +93,10 @@ pub fn adapter(
             if (about.len() <= SMALL) != (size == Size::Small) {
                 return Ok(());
             }
-            if about.len() > LARGEST {
-                return Err(format!("it is larger than {} MB", LARGEST >> 20).into());
+            if secret_files.iter().any(|it| path == file.dir.join(it)) {
+                return Err(SECRET.into());
             }
-            // Secrets could not be found in UTF-16.
-            let mut bytes = Vec::new();
-            std::io::Read::read_to_end(&mut files::in_utf8(fs::File::open(&path)?), &mut bytes)?;
-            let is_key = str::from_utf8(&bytes).is_ok_and(|it| it.contains("PRIVATE KEY-----"));
-            if is_key
-                || is_named_secret(&path)
-                || secret_files.iter().any(|it| path == file.dir.join(it))
-            {
-                return Err("it looks like a secret".into());
-            }
-            let bytes = without_secrets(&path, &bytes);
-            let bytes = bytes.ok_or("it contains a secret that cannot be removed")?;
-            let to = dir.path().join(ADAPTER_COPY).join(&place);
-            fs::create_dir_all(to.parent().unwrap_or(&to))?;
-            fs::write(&to, bytes)?;
-            let mode = about.permissions().mode() & 0o755 | 0o600;
-            Ok(fs::set_permissions(&to, fs::Permissions::from_mode(mode))?)
+            copy_file(&path, &dir.path().join(ADAPTER_COPY).join(&place))
         };
         if let Err(why) = keep() {
             missing.push(format!("{}: {why}", path.display()));
@@ -126,6 +113,27 @@ pub fn adapter(
         .iter()
         .map(|it| format!("did not keep a copy of {it}"));
     told.collect()
+}
+
+/// Copies a file without its secrets.
+pub(super) fn copy_file(path: &Path, to: &Path) -> Result<(), Box<dyn std::error::Error>> {
+    let about = fs::metadata(path)?;
+    if about.len() > LARGEST {
+        return Err(format!("it is larger than {} MB", LARGEST >> 20).into());
+    }
+    // Secrets could not be found in UTF-16.
+    let mut bytes = Vec::new();
+    std::io::Read::read_to_end(&mut files::in_utf8(fs::File::open(path)?), &mut bytes)?;
+    let is_key = str::from_utf8(&bytes).is_ok_and(|it| it.contains("PRIVATE KEY-----"));
+    if is_key || is_named_secret(path) {
+        return Err(SECRET.into());
+    }
+    let bytes = without_secrets(path, &bytes);
+    let bytes = bytes.ok_or("it contains a secret that cannot be removed")?;
+    fs::create_dir_all(to.parent().unwrap_or(to))?;
+    fs::write(to, bytes)?;
+    let mode = about.permissions().mode() & 0o755 | 0o600;
+    Ok(fs::set_permissions(to, fs::Permissions::from_mode(mode))?)
 }
 
 /// Returns whether the name of a file says that all of it is a secret. A program such as `auth.py` is none.

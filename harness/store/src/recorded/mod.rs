@@ -6,6 +6,7 @@ pub mod causes;
 mod complaints;
 pub mod explained;
 pub mod logs;
+pub mod own_files;
 pub(crate) mod proof;
 pub mod receivers;
 pub mod recipe;

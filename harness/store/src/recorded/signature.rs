@@ -52,6 +52,8 @@ impl Mark {
             code @ (CRASHED | NO_RECOVERY | SUSPICIOUS_LOG) => {
                 format!("{code}: {}", self.signature).trim_end().to_owned()
             }
+            // Only the user knows whether two of these codes are one bug.
+            code if checkers::own::is_own(code) => format!("{code}:"),
             _ => self.signature.clone(),
         }
     }

@@ -11,6 +11,8 @@ pub(in crate::story) struct Chore {
     pub(in crate::story) name: String,
     /// The nodes that have it, each with its destinations from there.
     pub(in crate::story) places: Vec<(String, Vec<String>)>,
+    /// Whether it is a fault of the user's own.
+    pub(in crate::story) lasts: bool,
 }
 
 /// What an operator does.
@@ -79,6 +81,9 @@ impl EpisodeGenerator {
     pub(super) fn repeat(&mut self, operation: &Operation, times: usize) {
         for node in Vec::from_iter(self.names.iter().cycle().skip(1).take(times).cloned()) {
             self.operate(operation, &node);
+            if matches!(operation, Operation::Chore(it) if it.lasts) {
+                self.say("wait 1T; read all");
+            }
             self.say(&format!("end {}; wait 50ms", operation.kind()));
         }
     }

@@ -14,6 +14,7 @@ fn flat(size: usize, kinds: &[Kind]) -> Available {
     Available {
         kinds: kinds.to_vec(),
         chores: vec![Chore {
+            lasts: false,
             name: "compact".into(),
             places,
         }],
@@ -32,6 +33,7 @@ fn sharded() -> Available {
     let places = vec![("shard1-1".into(), vec!["shard2-1".into()])];
     Available {
         chores: vec![Chore {
+            lasts: false,
             name: "move".into(),
             places,
         }],

@@ -156,6 +156,24 @@ pub(super) const CODES: &[Code] = &[
     ),
     of(
         RUN,
+        "checker/failed",
+        "your own checker could not be started, took too long, or ended with another exit status than 0",
+        "read its standard error in the message; `schism check RUN --checker FILE` tries a corrected one",
+    ),
+    of(
+        RUN,
+        "checker/bad-output",
+        "your own checker printed a line that is no violation, or named a call that the history lacks",
+        "print only JSON lines with code, says and calls, and all else to standard error",
+    ),
+    of(
+        RUN,
+        "checker/not-run",
+        "the run has recorded no answer of your own checker, and this command starts no program",
+        "`schism check RUN` starts the run's copy of it",
+    ),
+    of(
+        RUN,
         "command/load-never-worked",
         "no start of your load exited with status 0, or stayed connected to a node until it was stopped",
         "read its output in the message, and try it with --faults none",

@@ -44,6 +44,12 @@ pub(crate) fn explain(args: &ExplainArgs, terminal: &Terminal) -> Result<Exit, F
 
 /// Returns all meanings of a code. The lookup is case-insensitive.
 fn text(code: &str) -> Option<String> {
+    if checkers::own::is_own(code) {
+        let code = reports::escape::inert(code, 100);
+        return Some(format!(
+            "{code}: a code of your own checker\nThe finding quotes what the checker says about it.\n"
+        ));
+    }
     let of_checkers = catalogue::explain(code);
     let ours = CODES.iter().filter(|c| c.code.eq_ignore_ascii_case(code));
     let ours = ours.map(|c| {

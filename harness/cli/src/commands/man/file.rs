@@ -113,6 +113,12 @@ fn keys() -> Vec<Key> {
             only: Some(target.name),
         }));
     }
+    keys.push(Key {
+        path: "workloads.NAME.check".to_owned(),
+        default: String::new(),
+        about: "for any workload but command: your own checker, a program that gets the path of the history and prints its violations".to_owned(),
+        only: None,
+    });
     for subject in analysis::workloads().iter().filter(|s| s.is_driven()) {
         let Some(workload) = subject.workload else {
             continue;
