@@ -144,7 +144,7 @@ fn an_accepted_code_hides_no_other_and_only_check_starts_the_copy() {
     checker(&shell, &[one, other.clone()], "");
     shell.judged(&["run"]).code(1);
     checker(&shell, &[other], "");
-    shell.schism(&["repro", "latest/1", "--tries", "1"]).code(0);
+    shell.schism(&["repro", "latest/1", "--tries", "1"]).code(3);
 }
 
 #[test]

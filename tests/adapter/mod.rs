@@ -8,7 +8,6 @@ mod lab;
 mod library;
 mod lies;
 mod losses;
-#[cfg(feature = "redis")]
 mod own_faults;
 mod receivers;
 mod runs;

@@ -12,7 +12,7 @@ use super::{
 const ADAPTER: &str = r#"
 adapter: cache
 port: 6379
-client: redis
+stdio: python3 redis.py
 launch:
   command: redis-server --bind {address} --port {port} --protected-mode no --dir {data} --appendonly yes --appendfsync always --save ''
 chores:
@@ -32,6 +32,7 @@ chores:
 fn shell(schedule: &str) -> Shell {
     let shell = Shell::new();
     shell.write("cache.yaml", ADAPTER);
+    shell.write("redis.py", include_str!("../../examples/adapters/redis.py"));
     let run = "run: { time: 5s, rate: 100/s, concurrency: 2 }";
     shell.write(
         "schism.yaml",

@@ -32,8 +32,7 @@ impl<'de, S: DeserializeSeed<'de>> Visitor<'de> for WithChecker<S> {
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {
         let mut found = None;
         let checker = &mut found;
-        let rest = de::value::MapAccessDeserializer::new(Rest { map, checker });
-        Ok((self.0.deserialize(rest)?, found))
+        Ok((self.0.deserialize(Rest { map, checker })?, found))
     }
 }
 
@@ -41,6 +40,27 @@ impl<'de, S: DeserializeSeed<'de>> Visitor<'de> for WithChecker<S> {
 struct Rest<'a, A> {
     map: A,
     checker: &'a mut Option<String>,
+}
+
+impl<'de, A: MapAccess<'de>> Deserializer<'de> for Rest<'_, A> {
+    type Error = A::Error;
+
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, A::Error> {
+        visitor.visit_map(self)
+    }
+
+    /// Reads the settings of a workload that has none.
+    fn deserialize_unit<V: Visitor<'de>>(mut self, visitor: V) -> Result<V::Value, A::Error> {
+        match self.next_key::<String>()? {
+            Some(key) => Err(de::Error::unknown_field(&key, &[KEY])),
+            None => visitor.visit_unit(),
+        }
+    }
+
+    serde::forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit_struct newtype_struct seq
+        tuple tuple_struct map struct enum identifier ignored_any
+    }
 }
 
 impl<'de, A: MapAccess<'de>> MapAccess<'de> for Rest<'_, A> {
