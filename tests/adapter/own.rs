@@ -61,7 +61,11 @@ impl Server {
     }
 
     fn run<'a>(&'a self, more: &[&'a str]) -> Vec<&'a str> {
-        [&["run", "x.yaml", "--concurrency", "4", "--at", &self.1], more].concat()
+        [
+            &["run", "x.yaml", "--concurrency", "4", "--at", &self.1],
+            more,
+        ]
+        .concat()
     }
 }
 
@@ -96,7 +100,10 @@ fn a_run_is_judged_again_with_nothing_else_at_hand_and_only_check_starts_its_mod
     let server = Server::start(&shell, "blind");
     shell.judged(&server.run(&["--time", "1s"])).code(1);
     let (run, other) = (shell.path().join("runs/latest"), Shell::new());
-    let copy = other.path().join("runs").join(shell.record("meta.json")["run"].as_str().unwrap());
+    let copy = other
+        .path()
+        .join("runs")
+        .join(shell.record("meta.json")["run"].as_str().unwrap());
     fs::create_dir_all(copy.parent().unwrap()).unwrap();
     fs::rename(run.canonicalize().unwrap(), &copy).unwrap();
     drop((server, shell));
@@ -106,14 +113,24 @@ fn a_run_is_judged_again_with_nothing_else_at_hand_and_only_check_starts_its_mod
     let run = copy.to_str().unwrap();
     fs::remove_file(copy.join("report.html")).unwrap();
     other.schism(&["report", run]).code(0);
-    assert!(fs::read_to_string(copy.join("report.html")).unwrap().contains("book"));
+    assert!(
+        fs::read_to_string(copy.join("report.html"))
+            .unwrap()
+            .contains("book")
+    );
     other.schism(&["index"]).code(0);
     other.schism(&["show", run]).says("book");
-    other.schism(&["export", run, "--to", "edn"]).code(0).says(":book");
+    other
+        .schism(&["export", run, "--to", "edn"])
+        .code(0)
+        .says(":book");
     assert!(!started.exists());
     other.schism(&["check", run]).code(1).says("model/seat.py");
     assert!(started.exists());
-    other.schism(&["check", run, "--finding", "1", "--minimal"]).code(1).says("--model");
+    other
+        .schism(&["check", run, "--finding", "1", "--minimal"])
+        .code(1)
+        .says("--model");
 }
 
 #[test]
@@ -127,11 +144,43 @@ fn two_workloads_run_at_once_and_each_has_its_own_model() {
     let model = include_str!("files/seat.py");
     shell.write("taken.py", model);
     shell.judged(&both).code(0);
-    shell.write("taken.py", &model.replace("[None]", "[7]").replace("list(states)", "[7] * (call.get('returned') == 7)"));
+    shell.write(
+        "taken.py",
+        &model
+            .replace("[None]", "[7]")
+            .replace("list(states)", "[7] * (call.get('returned') == 7)"),
+    );
     shell.judged(&both).code(1);
     let verdict = shell.record("verdict.json");
     let findings = verdict["findings"].as_array().unwrap();
-    assert!(findings.iter().all(|it| it["workload"] == "rows"), "{verdict}");
+    assert!(
+        findings.iter().all(|it| it["workload"] == "rows"),
+        "{verdict}"
+    );
+}
+
+#[test]
+#[ignore = "needs python3"]
+fn a_checker_judges_beside_the_model_or_in_its_place() {
+    const BOOKED: &str = "import json, sys\nfor it in map(json.loads, open(sys.argv[1])):\n    \
+        if it['f'] == 'book' and it['type'] == 'ok': print(json.dumps({'code': 'booked', 'calls': [it['index']]}))\n";
+    for (judges, has_model) in [
+        ("model: ./seat.py\n    check: c.py", true),
+        ("observes: [look]\n    check: c.py", false),
+    ] {
+        let shell = project(&ADAPTER.replace("model: ./seat.py", judges));
+        let server = Server::start(&shell, "blind");
+        let run = server.run(&["--time", "1s"]);
+        shell.write("c.py", "");
+        shell.judged(&run).code(has_model.into());
+        shell.write("c.py", BOOKED);
+        shell.judged(&run).code(1);
+        let found = shell.findings();
+        assert!(found.contains(&"own/booked".into()), "{found:?}");
+        assert_eq!(found.iter().any(|it| it != "own/booked"), has_model);
+        shell.schism(&["accept", "latest"]).code(0);
+        shell.schism(&["check", "latest"]).code(0);
+    }
 }
 
 #[test]
@@ -141,7 +190,10 @@ fn the_test_of_an_adapter_asks_the_model() {
     for (adapter, wrong) in [
         (ADAPTER.to_owned(), None),
         (chosen_by_program(), None),
-        (ADAPTER.replace(", mismatch: 412", ""), Some("does what it says")),
+        (
+            ADAPTER.replace(", mismatch: 412", ""),
+            Some("does what it says"),
+        ),
         (lying, Some("lie drill")),
     ] {
         let (_, checks) = tested(&project(&adapter), "x.yaml", &[]);

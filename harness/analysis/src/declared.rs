@@ -25,8 +25,6 @@ use workloads::{
 use self::kept::Kept;
 use crate::{DynWorkload, OwnModel};
 
-/// The only level of a workload without a model.
-const BY_CHECKER: &str = "own-invariant";
 /// The most calls of a proof that an [`objection`] lists.
 const LISTED: usize = 6;
 
@@ -64,7 +62,7 @@ fn subject(name: &'static str, has_model: bool) -> DynWorkload {
         name,
         expects: match has_model {
             true => usual.expects,
-            false => || vec![BY_CHECKER],
+            false => || vec![checkers::own::PROPERTY],
         },
         ..usual
     }
@@ -72,7 +70,11 @@ fn subject(name: &'static str, has_model: bool) -> DynWorkload {
 
 /// Starts the model of a workload, if it has one. Returns the settings with what the model says about the functions.
 pub fn consult(declaration: &Declaration) -> Result<(OwnSettings, Option<OwnModel>), Failure> {
-    let model = declaration.model.as_deref().map(OwnModel::load).transpose()?;
+    let model = declaration
+        .model
+        .as_deref()
+        .map(OwnModel::load)
+        .transpose()?;
     let mut settings = declaration.settings();
     let mut observes = Vec::from_iter(model.iter().flat_map(OwnModel::observing).cloned());
     // One model may serve several workloads.
@@ -168,17 +170,18 @@ impl WorkloadRunner for Runner {
         });
         // The model is slow, and the journal waits for it. So it watches only if a violation would end the run.
         let model = model.clone().filter(|_| setup.fail_fast.is_some());
-        let judges = move |_: &History<Anything>| {
-            Vec::from_iter(model.iter().map(|it| it.judge(None) as Box<dyn Checker<Anything>>))
-        };
-        let watch = SoFar::new(workloads::LINEARIZABLE, judges);
+        let watch = model.map(|model| {
+            let judges =
+                move |_: &History<Anything>| vec![model.judge(None) as Box<dyn Checker<Anything>>];
+            Box::new(SoFar::<Anything>::new(workloads::LINEARIZABLE, judges)) as _
+        });
         let setup = Setup {
             settings: &settings,
             // A program that chooses its calls may hold something between them.
             has_spare_clients: setup.has_spare_clients && !matches!(known.calls, Calls::Program),
             ..setup
         };
-        self.usual.open_watched(setup, Some(Box::new(watch)))
+        self.usual.open_watched(setup, watch)
     }
 }
 
@@ -205,8 +208,10 @@ impl ReadsSettings for Runner {
             keys: Option<u32>,
             writes: Option<u32>,
         }
-        let (Sizes { keys, writes }, usual) =
-            (erased_serde::deserialize(from)?, self.declaration.settings());
+        let (Sizes { keys, writes }, usual) = (
+            erased_serde::deserialize(from)?,
+            self.declaration.settings(),
+        );
         Ok(Settings::new(OwnSettings {
             keys: keys.unwrap_or(usual.keys),
             writes: writes.unwrap_or(usual.writes),

@@ -5,6 +5,7 @@
 
 pub mod account;
 pub mod calls;
+pub mod checker;
 pub mod crashes;
 pub mod declared;
 mod end;
@@ -203,12 +204,28 @@ impl DynWorkload {
         }
     }
 
-    /// Returns the flag and its value with which `schism check` judges a file in the same way.
-    pub fn selector(&self) -> [&str; 2] {
-        match self.kept.and_then(|it| it.model.as_deref()?.to_str()) {
-            Some(model) => ["--model", model],
-            None => [self.option, self.name],
+    /// Returns the flag and its value with which `schism check` judges a file in the same way. Calls that only a user's checker
+    /// understands have none.
+    pub fn selector(&self) -> Option<[&str; 2]> {
+        match self.kept {
+            Some(_) => Some(["--model", self.kept_model()?.to_str()?]),
+            None if std::ptr::eq(self, &checker::ANY_CALLS) => None,
+            None => Some([self.option, self.name]),
         }
+    }
+
+    /// Returns the copy of the model that the run of a declared workload has kept.
+    pub fn kept_model(&self) -> Option<&Path> {
+        self.kept?.model.as_deref()
+    }
+
+    /// Returns the workload with that copy as its judge. This executes a file of the run's folder.
+    pub fn with_kept_model(&'static self) -> Result<&'static Self, Failure> {
+        let Some(path) = self.kept_model().filter(|_| self.model.is_none()) else {
+            return Ok(self);
+        };
+        let model = Some(&*Box::leak(Box::new(OwnModel::load(path)?)));
+        Ok(Box::leak(Box::new(Self { model, ..*self })))
     }
 
     /// Returns two lists of checkers: those for the expected level, and those that apply to every run.
@@ -423,6 +440,7 @@ pub fn run(dir: &Path, own: &Path, circumstances: RunRecord) -> Result<Judged, F
 fn run_here(dir: &Path, own: &Path, mut circumstances: RunRecord) -> Result<Judged, Failure> {
     circumstances.crashes = crashes::Tally::read(dir);
     circumstances.stored_proofs = record::proofs(dir);
+    circumstances.answer = checker::of_run(dir, own, &circumstances)?;
     let subject = kept::for_run(own, &circumstances)?;
     let expect = subject.expectation(Some(&circumstances.meta.expectation))?;
     let ask = Ask {

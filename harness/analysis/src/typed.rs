@@ -2,6 +2,7 @@
 
 use std::{
     any::Any,
+    borrow::Cow,
     io::{self, Write},
     path::Path,
 };
@@ -19,14 +20,16 @@ use reports::{
     escape::{PROSE, inert},
 };
 use workloads::{
-    Checks, LINEARIZABLE, Workload, own::Own,
+    Checks, LINEARIZABLE, Workload,
+    own::Own,
     reading::{self, Assumed, Guess, Import, Initial, Read, Reading},
 };
 
 use super::Ask;
 use crate::{
     OwnModel,
-    declared::kept::Kept,
+    checker::{Answer, Source},
+    declared::kept::{Kept, Unasked},
     end::OfRuns,
     judge,
     judge::{About, Case, Rules, bound::Bound},
@@ -122,12 +125,12 @@ pub(crate) fn declared(
 ) -> Opening {
     let mut by = By::of::<Own>(false);
     by.judge = model.map(|model| &*Box::leak(Box::new(|_: &Assumed| model.judge(None))) as _);
+    if kept.model.is_some() {
+        by.checkers = Some(|_, _, _| Ok(vec![Box::new(Unasked)]));
+    }
     (by.classifier.holds, by.rules.reads_back) = (None, kept.reads_back);
     let mut opened = read(from, how, Own::import, by)?;
     opened.read.history = kept.with_roles(opened.read.history);
-    let started = model.and(kept.model.as_ref());
-    let note = started.map(|it| inert(&format!("judged by the program {}", it.display()), PROSE));
-    opened.read.told.extend(note.map(Into::into));
     Ok(Box::new(opened))
 }
 
@@ -138,8 +141,22 @@ pub(crate) fn linearizable<O: Codec>(
     import: Import<O>,
     judge: MakesJudge<O>,
 ) -> Opening {
+    with_judge(from, how, import, Some(judge))
+}
+
+/// Reads a file as a history for which there is no built-in checker.
+pub(crate) fn unjudged<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>) -> Opening {
+    with_judge(from, how, import, None)
+}
+
+fn with_judge<O: Codec>(
+    from: From<'_>,
+    how: &Reading,
+    import: Import<O>,
+    judge: Option<MakesJudge<O>>,
+) -> Opening {
     let by = By {
-        judge: Some(judge),
+        judge,
         checkers: None,
         alone: |_, part, _| (part, None),
         durability: |_| None,
@@ -160,7 +177,12 @@ fn opened<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>, by: By<O>)
     Ok(Box::new(read(from, how, import, by)?))
 }
 
-fn read<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>, mut by: By<O>) -> Result<Opened<O>, Failure> {
+fn read<O: Codec>(
+    from: From<'_>,
+    how: &Reading,
+    import: Import<O>,
+    mut by: By<O>,
+) -> Result<Opened<O>, Failure> {
     let mut read = match from {
         From::File(path) => {
             by.rules.final_reads = FinalReads::beside(path);
@@ -303,7 +325,19 @@ impl<O: Codec> Opened<O> {
 
 impl<O: Codec> DynHistory for Opened<O> {
     fn judge(&self, ask: &Ask) -> Result<Report, Failure> {
-        Ok(self.report(&self.checks(ask)?, None, ask))
+        let (checks, mut ask) = (self.checks(ask)?, Cow::Borrowed(ask));
+        // Each reading of a file is another history.
+        if let Source::Named {
+            program,
+            workload: None,
+        } = &ask.circumstances.checker
+            && ask.circumstances.judged.is_none()
+        {
+            let write = |out: &mut dyn Write| self.write(Notation::Journal, out);
+            let answer = Answer::ask(program, &ask.circumstances.meta, write)?;
+            ask.to_mut().circumstances.answer = Some(answer);
+        }
+        Ok(self.report(&checks, None, &ask))
     }
 
     fn checkers(&self, ask: &Ask) -> Result<(Vec<About>, Vec<About>), Failure> {

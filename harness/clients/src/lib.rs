@@ -28,7 +28,10 @@ use std::{
     time::Duration,
 };
 
-use checkers::{online::{OnlineChecker, SoFar}, sieve::WindowedCheck};
+use checkers::{
+    online::{OnlineChecker, SoFar},
+    sieve::WindowedCheck,
+};
 use control::Node;
 use exit::Failure;
 use generator::{Boxed, GeneratorExt as _, Seed, Workers};
@@ -323,7 +326,11 @@ impl<W: Workload> WorkloadRunner for Of<W> {
 
 impl<W: Workload> Of<W> {
     /// Creates the clients. `watch` takes the place of the workload's live check.
-    pub fn open_watched(&self, setup: Setup<'_>, watch: Option<Box<dyn OnlineChecker<W::Op>>>) -> Result<Box<dyn ClientPool>, Failure> {
+    pub fn open_watched(
+        &self,
+        setup: Setup<'_>,
+        watch: Option<Box<dyn OnlineChecker<W::Op>>>,
+    ) -> Result<Box<dyn ClientPool>, Failure> {
         let factory = setup.service.client_factory_as::<W>(self.name);
         let factory = factory.ok_or_else(|| unserved(setup.service, self.name))?;
         let conditions = Conditions {

@@ -121,7 +121,9 @@ pub(super) fn said(message: &str) -> String {
         let hint = nearest.map_or_else(String::new, |(_, k)| format!("; did you mean `{k}`?"));
         // The list is one of workloads, or of their functions.
         let is_of_calls = there.contains(&Registers::NAME)
-            || before.rsplit(": ").nth(1).is_some_and(|it| it.starts_with("ops.") && it.matches('.').count() == 1 && !there.contains(&"get"));
+            || before.rsplit(": ").nth(1).is_some_and(|it| {
+                it.starts_with("ops.") && it.matches('.').count() == 1 && !there.contains(&"get")
+            });
         let advice = match is_of_calls && nearest.is_none() {
             true => format!("\n{HOW_TO_DECLARE}"),
             false => String::new(),

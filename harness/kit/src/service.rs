@@ -133,7 +133,10 @@ impl Service {
     /// Adds support for a workload. `connect` opens a client for one node. An error from `connect` means that no operation was
     /// sent.
     #[must_use]
-    pub fn serves<W, C, F>(self, connect: impl Fn(Node) -> F + Clone + Send + Sync + 'static) -> Self
+    pub fn serves<W, C, F>(
+        self,
+        connect: impl Fn(Node) -> F + Clone + Send + Sync + 'static,
+    ) -> Self
     where
         W: Workload,
         C: WorkloadClient<W>,

@@ -4,7 +4,10 @@
 mod adapters;
 mod containers;
 
-use std::{path::Path, sync::OnceLock};
+use std::{
+    path::{Path, PathBuf},
+    sync::OnceLock,
+};
 
 use adapter::AdapterFile;
 use control::Node;
@@ -433,6 +436,11 @@ impl RegisteredTarget {
                     .map(|_| ("run.settle", "3s")),
             )
             .collect()
+    }
+
+    /// Returns the workloads for which an adapter names a checker, each with its path.
+    pub fn checkers(&self) -> &'static [(&'static str, PathBuf)] {
+        self.file.map_or(&[], AdapterFile::checkers)
     }
 
     /// Returns whether each client is a process.

@@ -87,6 +87,7 @@ impl Workload for Own {
     const FUNCTIONS: &'static [&'static str] = &[];
     const ANY_CLIENT: bool = true;
     const SMALLER: &'static [&'static str] = &["keys"];
+    const ONLY_AT_THE_END: &'static [&'static str] = &[LINEARIZABLE, checkers::own::PROPERTY];
     // A digest is enough to wait until the nodes agree. Whether they must is for the user's judges to say.
     const HOLDS: Option<Holds<Anything>> = Some(|call, ret| {
         let mut digest = DefaultHasher::new();

@@ -3,7 +3,10 @@
 
 use std::any::Any;
 
-use history::{Codec, Fields, Key, Outcome, Reason, RegisterReturn, ops::{AnythingCall, Role}};
+use history::{
+    Codec, Fields, Key, Outcome, Reason, RegisterReturn,
+    ops::{AnythingCall, Role},
+};
 use serde_json::{Value, json, value::RawValue};
 
 use crate::garbage::{self, Unreadable};

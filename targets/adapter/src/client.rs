@@ -374,7 +374,10 @@ impl<O: Codec> Client<O> for AdapterClient {
         self.call::<O>(call).await.outcome
     }
 
-    fn choose<'a>(&'a mut self, call: &'a O::Call) -> Option<BoxFuture<'a, Result<O::Call, String>>> {
+    fn choose<'a>(
+        &'a mut self,
+        call: &'a O::Call,
+    ) -> Option<BoxFuture<'a, Result<O::Call, String>>> {
         let program = self.program().filter(|_| O::name(call) == Anything::NEXT)?;
         Some(Box::pin(async move {
             let chosen: Box<dyn Any> = Box::new(program.choose(&Call::of::<O>(call)).await?);

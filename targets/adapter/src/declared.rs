@@ -14,7 +14,14 @@ use crate::{
 };
 
 /// The first words of the lines with which programs name their other files.
-const IMPORTS: [&str; 6] = ["import", "from", "require", "require_relative", "source", "load"];
+const IMPORTS: [&str; 6] = [
+    "import",
+    "from",
+    "require",
+    "require_relative",
+    "source",
+    "load",
+];
 /// The size in bytes above which a model is taken for a compiled program.
 const SOURCE: u64 = 1 << 20;
 
@@ -23,7 +30,9 @@ const SOURCE: u64 = 1 << 20;
 pub(crate) struct OwnWorkloads {
     /// The workloads. The paths in their declarations are absolute.
     pub(crate) all: Vec<&'static JsonWorkload>,
-    /// The files of their models, relative to the adapter's.
+    /// The checker of each workload that has one, by its absolute path. Such a workload may be a built-in one.
+    pub(crate) checkers: Vec<(&'static str, PathBuf)>,
+    /// The files of the models and checkers, relative to the adapter's.
     pub(crate) files: Vec<PathBuf>,
 }
 
@@ -40,18 +49,23 @@ impl OwnWorkloads {
                 let keys = ["workloads", &name].into_iter().chain(keys.iter().copied());
                 (keys.map(str::to_owned).collect(), why)
             };
-            if let Some(why) = wrong_name(&name) {
-                return Err(at(&[], why));
-            }
-            if let Some((keys, why)) = declared.mistake() {
-                return Err(at(&keys, why));
+            let built_in = JsonWorkload::named(&name).filter(|_| !declared.has_more_than_check());
+            if built_in.is_none() {
+                let wrong = wrong_name(&name).map(|why| (Vec::new(), why));
+                if let Some((keys, why)) = wrong.or_else(|| declared.mistake()) {
+                    return Err(at(&keys, why));
+                }
             }
             if matches!(declared.calls, Some(Calls::Program)) && !has_program {
-                let why = "only the program of `stdio` can choose calls; list the functions instead";
+                let why =
+                    "only the program of `stdio` can choose calls; list the functions instead";
                 return Err(at(&["calls"], why.to_owned()));
             }
             let model = declared.model.iter().map(|it| ("model", it));
-            let mut named = model.chain(declared.sources.iter().map(|it| ("sources", it)));
+            let check = declared.check.iter().map(|it| ("check", it));
+            let mut named = model
+                .chain(check)
+                .chain(declared.sources.iter().map(|it| ("sources", it)));
             if let Some((key, path)) = named.find(|it| !dir.join(it.1).is_file()) {
                 let why = format!("there is no file {}", dir.join(path).display());
                 return Err(at(&[key], why));
@@ -63,7 +77,14 @@ impl OwnWorkloads {
                 own.files.push(path.clone());
                 *path = dir.join(&*path);
             }
-            own.all.push(JsonWorkload::declared(name, declared));
+            let check = declared.check.clone();
+            let workload = built_in.unwrap_or_else(|| JsonWorkload::declared(name, declared));
+            own.all.extend(built_in.is_none().then_some(workload));
+            if let Some(check) = check {
+                own.files.extend(imported(dir, &check));
+                own.checkers.push((workload.name, dir.join(&check)));
+                own.files.push(check);
+            }
         }
         Ok(own)
     }
@@ -86,7 +107,7 @@ fn wrong_name(name: &str) -> Option<String> {
     let is_taken = JsonWorkload::named(name).is_some()
         || json_workload::names().contains(&name)
         || ["command", "transaction"].contains(&name);
-    is_taken.then(|| format!("`{name}` is a built-in workload or function; choose another name"))
+    is_taken.then(|| format!("`{name}` is a built-in workload or function, which takes only `check` here; for calls of your own, choose another name"))
 }
 
 /// Returns the files beside a model that it imports, directly or through each other. They have its extension.
@@ -97,11 +118,17 @@ fn imported(dir: &Path, model: &Path) -> Vec<PathBuf> {
         let is_source = fs::metadata(&file).is_ok_and(|it| it.len() <= SOURCE);
         let text = is_source.then(|| fs::read_to_string(&file).ok()).flatten();
         for line in text.iter().flat_map(|it| it.lines()) {
-            if ["#", "//"].iter().any(|it| line.trim_start().starts_with(it)) {
+            if ["#", "//"]
+                .iter()
+                .any(|it| line.trim_start().starts_with(it))
+            {
                 continue;
             }
             let words = line.split(|c: char| !c.is_alphanumeric() && !"_-".contains(c));
-            for word in words.skip_while(|it| !IMPORTS.contains(it)).filter(|it| !it.is_empty()) {
+            for word in words
+                .skip_while(|it| !IMPORTS.contains(it))
+                .filter(|it| !it.is_empty())
+            {
                 let extension = model.extension().unwrap_or_default();
                 let other = model.with_file_name(word).with_extension(extension);
                 if !all.contains(&other) && dir.join(&other).is_file() {
@@ -145,6 +172,17 @@ mod tests {
     }
 
     #[test]
+    fn a_checker_may_take_the_place_of_the_model_and_may_judge_a_built_in_workload() {
+        let more = "  lin-kv: { check: more.py }\nops:";
+        let file = read(&GOOD.replace("model:", "check:").replace("ops:", more)).unwrap();
+        let names = Vec::from_iter(file.checkers().iter().map(|it| it.0));
+        assert_eq!(
+            (names, file.declared().len()),
+            (vec!["register", "seats"], 1)
+        );
+    }
+
+    #[test]
     fn mistakes_are_reported_with_their_line() {
         for (old, new, told, line) in [
             ("m.py", "n.py", "there is no file", 5),
@@ -152,7 +190,12 @@ mod tests {
             ("seats", "bank", "built-in workload", 5),
             ("seats", "../a", "not a valid name", 5),
             ("'{who}'", "'{how}'", "unknown placeholder {how}", 11),
-            ("get: '/{key}'", "get: '/{value}'", "unknown placeholder", 12),
+            (
+                "get: '/{key}'",
+                "get: '/{value}'",
+                "unknown placeholder",
+                12,
+            ),
             ("    look: { get: '/{key}' }\n", "", "`look` is missing", 11),
             ("look: { get", "peek: { get", "`peek` is not among", 12),
             ("ops:\n  seats", "ops:\n  seat", "workloads.NAME", 11),

@@ -498,7 +498,11 @@ impl AdapterFile {
         let written = Written {
             path: path.to_owned(),
             timers: release::timers(said.timers).map_err(|why| format!("timers: {why}"))?,
-            workload: said.workload.map(named).transpose()?.or(own.all.first().copied()),
+            workload: said
+                .workload
+                .map(named)
+                .transpose()?
+                .or(own.all.first().copied()),
             own,
             options: said.options,
             calls,
@@ -659,6 +663,11 @@ impl AdapterFile {
     /// Returns the workloads that the file declares.
     pub fn declared(&self) -> &[&'static JsonWorkload] {
         &self.written.own.all
+    }
+
+    /// Returns the workloads for which the file names a checker, each with its path.
+    pub fn checkers(&self) -> &[(&'static str, PathBuf)] {
+        &self.written.own.checkers
     }
 
     /// Returns the built-in workloads, and then those that the file declares.

@@ -340,7 +340,9 @@ impl HttpClient {
                     return (outcome, format!("{rule}, but {why}"));
                 }
             },
-            (Verdict::Ok, Answer::None(..)) if !tells(request, call) => Outcome::Ok(done(request, call)),
+            (Verdict::Ok, Answer::None(..)) if !tells(request, call) => {
+                Outcome::Ok(done(request, call))
+            }
             // The file's rules say that the call happened. But the call should return a value, and no answer with that value
             // arrived.
             (Verdict::Ok, Answer::None(..)) if !reads => Outcome::Info(reason),

@@ -7,7 +7,10 @@ use futures::future::{BoxFuture, FutureExt as _};
 use history::{Codec, Key, Outcome};
 use kit::{Lacks, WorkloadClient};
 use serde_json::{Value, json};
-use workloads::{Workload, own::{Declaration, Own}};
+use workloads::{
+    Workload,
+    own::{Declaration, Own},
+};
 
 use crate::{
     AdapterClient,
@@ -94,7 +97,8 @@ impl JsonWorkload {
 
     /// Returns the default settings of the workload.
     pub fn settings(&self) -> Value {
-        self.own.map_or_else(self.settings, |it| json!(it.settings()))
+        self.own
+            .map_or_else(self.settings, |it| json!(it.settings()))
     }
 
     /// Returns the functions that a database must have for this workload.

@@ -23,7 +23,9 @@ impl Ops {
     pub(crate) fn has_one_object(&self, workload: &str) -> bool {
         match self.is_declared(workload) {
             true => !self.calls(workload).any(|it| it.1.has("key")),
-            false => ONE_WILL_DO.contains(&workload) && self.calls(workload).any(|it| !it.1.has("key")),
+            false => {
+                ONE_WILL_DO.contains(&workload) && self.calls(workload).any(|it| !it.1.has("key"))
+            }
         }
     }
 

@@ -49,8 +49,10 @@ use std::{
 };
 
 use control::Guarded;
-use history::{Codec as _, Key, Outcome, Reason, ops::{Anything, AnythingCall}};
-use workloads::own::Calls;
+use history::{
+    Codec as _, Key, Outcome, Reason,
+    ops::{Anything, AnythingCall},
+};
 use kit::ErrorClass;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde::Deserialize;
@@ -60,6 +62,7 @@ use tokio::{
     process::{Child, ChildStdin, ChildStdout, Command},
     time::timeout,
 };
+use workloads::own::Calls;
 
 use crate::{
     Address,

@@ -5,13 +5,14 @@ use std::{
     path::{Component, Path, PathBuf},
 };
 
+use checkers::{Budget, Cause, Checker, Verdict};
 use exit::Failure;
 use history::{History, ops::Anything};
 use runner::store::RunDir;
 use serde::{Deserialize, Serialize};
 use workloads::own::{Declaration, OwnSettings, Roles};
 
-use crate::{DynWorkload, OwnModel, judge::RunRecord, record};
+use crate::{DynWorkload, OwnModel, checker::Source, judge::RunRecord, record};
 
 /// The file that describes the workload.
 const FILE: &str = "workload.json";
@@ -71,7 +72,10 @@ impl Kept {
             Err(e) => return Err(failed(e.to_string())),
         };
         if let Some(model) = &mut kept.model {
-            if !model.components().all(|it| matches!(it, Component::Normal(_))) {
+            if !model
+                .components()
+                .all(|it| matches!(it, Component::Normal(_)))
+            {
                 return Err(failed("the model lies outside of the run".to_owned()));
             }
             *model = dir.join(&*model);
@@ -98,7 +102,7 @@ pub(crate) fn subject(dir: &Path, name: &str) -> Result<Option<&'static DynWorkl
     }))
 }
 
-/// Returns the workload of a run, whose history is in the folder `dir`. Starts its model, unless the run brings its verdict.
+/// Returns the workload of a run, whose history is in the folder `dir`. Starts its model whenever a user's checker would start.
 pub(crate) fn for_run(dir: &Path, run: &RunRecord) -> Result<&'static DynWorkload, Failure> {
     let name = &run.meta.workload;
     let found = match crate::recorded(dir, name) {
@@ -109,14 +113,35 @@ pub(crate) fn for_run(dir: &Path, run: &RunRecord) -> Result<&'static DynWorkloa
         }
         found => found?,
     };
-    let model = found.kept.and_then(|it| it.model.as_deref());
-    Ok(match model.filter(|_| run.judged.is_none()) {
-        Some(path) => leak(DynWorkload {
-            model: Some(leak(OwnModel::load(path)?)),
-            ..*found
-        }),
-        None => found,
-    })
+    match (&run.judged, &run.checker) {
+        (Some(_), _) | (_, Source::Recorded) => Ok(found),
+        (None, _) => found.with_kept_model(),
+    }
+}
+
+/// Takes the place of a model that was not started.
+pub(crate) struct Unasked;
+
+impl Checker<Anything> for Unasked {
+    fn name(&self) -> &str {
+        workloads::LINEARIZABLE
+    }
+
+    fn decides(&self) -> String {
+        "your own model allows the calls of each key".to_owned()
+    }
+
+    fn limits(&self) -> &'static str {
+        "only `schism check` starts the model of a recorded run"
+    }
+
+    fn check(&self, _: &History<Anything>, _: Budget) -> Verdict {
+        Verdict::Unknown(Cause {
+            code: crate::own::FAILED.to_owned(),
+            text: "the run has no verdict of its model, and this command starts no program from a run's folder".to_owned(),
+            remedy: "use `schism check`, which starts the run's copy of the model".to_owned(),
+        })
+    }
 }
 
 fn leak<T>(value: T) -> &'static T {
@@ -131,7 +156,9 @@ fn copy(model: &Path, others: &[PathBuf], dir: &Path) -> io::Result<PathBuf> {
         let folder = path.parent().unwrap_or(path).canonicalize()?;
         Ok(folder.join(path.file_name().unwrap_or_default()))
     };
-    let all = [model].into_iter().chain(others.iter().map(PathBuf::as_path));
+    let all = [model]
+        .into_iter()
+        .chain(others.iter().map(PathBuf::as_path));
     let all = all.map(placed).collect::<io::Result<Vec<_>>>()?;
     let mut around = all[0].ancestors().skip(1);
     let root = around.find(|root| all.iter().all(|it| it.starts_with(root)));

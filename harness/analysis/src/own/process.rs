@@ -1,6 +1,8 @@
 //! Runs the program of a model, and exchanges lines with it. Its answers, its standard error and its time are bounded, and neither
 //! it nor its children outlive this process.
 
+mod to_end;
+
 use std::{
     fmt,
     fs::File,
@@ -19,6 +21,8 @@ use rustix::{
     event::{PollFd, PollFlags, Timespec, poll},
     process::{Pid, Signal, kill_process_group},
 };
+
+pub(crate) use self::to_end::{Unfinished, command, to_end};
 
 /// The time limit for an answer.
 const PATIENCE: Duration = Duration::from_secs(60);

@@ -155,7 +155,10 @@ fn test_server(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Fail
     }
     let file = read_adapter(&args.file)?;
     let (asked, ui) = (
-        args.workload.as_deref().map(|it| workload(&file, it)).transpose()?,
+        args.workload
+            .as_deref()
+            .map(|it| workload(&file, it))
+            .transpose()?,
         Ui::new(terminal, Progress::None, Loudness::Usual, false),
     );
     releases::fetch_for(&mut config, &mut layers, &ui)?;
@@ -235,7 +238,11 @@ fn check(
     let complaints = tempfile::tempdir().map_err(|e| {
         Failure::infrastructure(format!("cannot create a temporary directory: {e}"))
     })?;
-    let asked = args.workload.as_deref().map(|it| workload(&file, it)).transpose()?;
+    let asked = args
+        .workload
+        .as_deref()
+        .map(|it| workload(&file, it))
+        .transpose()?;
     let first = lab.map(|(cluster, system, _)| Address {
         host: cluster.nodes()[0].address.clone(),
         port: system.client_port(&cluster.nodes()[0]),
@@ -259,8 +266,17 @@ fn check(
     };
     // A program that forgets to list a declared workload would otherwise pass.
     let is_left_out = |it: &&&JsonWorkload| workloads.iter().all(|other| other.name != it.name);
-    if let Some(lacking) = file.declared().iter().find(is_left_out).filter(|_| asked.is_none() && is_known) {
-        return Err(unserved(&file, lacking, &Vec::from_iter(workloads.iter().map(|it| it.name))));
+    if let Some(lacking) = file
+        .declared()
+        .iter()
+        .find(is_left_out)
+        .filter(|_| asked.is_none() && is_known)
+    {
+        return Err(unserved(
+            &file,
+            lacking,
+            &Vec::from_iter(workloads.iter().map(|it| it.name)),
+        ));
     }
     let is_running = lab.is_none() && (at.is_some() || file.launch.is_none());
     if let Some(why) = (workloads.iter()).find_map(|it| file.refusal(it.name, is_running)) {
@@ -362,7 +378,9 @@ fn check(
 /// Asks the model of a declared workload what the tests need to know.
 fn understand(declaration: &Declaration) -> Result<Understanding, Failure> {
     let (settings, model) = analysis::declared::consult(declaration)?;
-    let judge = |model| Box::new(move |history: &_| analysis::declared::objection(&model, history)) as ByModel;
+    let judge = |model| {
+        Box::new(move |history: &_| analysis::declared::objection(&model, history)) as ByModel
+    };
     Ok(Understanding {
         settings,
         judge: model.map(judge),

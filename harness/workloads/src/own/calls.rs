@@ -15,7 +15,11 @@ use serde_json::{Value, json, value::to_raw_value};
 use super::{Calls, Function, OwnSettings, Roles};
 use crate::{Conditions, Load, Reads, keys::Keys, last};
 
-pub(super) fn load(settings: &OwnSettings, conditions: &Conditions, reads: Reads) -> Load<Anything> {
+pub(super) fn load(
+    settings: &OwnSettings,
+    conditions: &Conditions,
+    reads: Reads,
+) -> Load<Anything> {
     let Conditions { seed, lacks, .. } = conditions;
     let has_keys = lacks.has("keys");
     let offered = settings.calls.functions().filter(|it| lacks.has(it.0));
@@ -252,7 +256,9 @@ mod tests {
         let puts = values(&run(calls, &[], Reads::default())[0], "put");
         assert!((1400..1600).contains(&puts.len()), "{}", puts.len());
         let all = |at: &[&str]| {
-            let each = puts.iter().flat_map(|it| at.iter().map(|at| it.pointer(at)));
+            let each = puts
+                .iter()
+                .flat_map(|it| at.iter().map(|at| it.pointer(at)));
             BTreeSet::from_iter(each.map(|it| it.unwrap().to_string()))
         };
         assert_eq!(all(&["/id/0", "/id/1"]).len(), 2 * puts.len());

@@ -25,7 +25,7 @@ pub struct Declaration {
     /// The program that says which results are possible. The calls of each key must be linearizable by it.
     pub model: Option<PathBuf>,
     /// A program that reads the whole history, and prints its violations.
-    pub check: Option<String>,
+    pub check: Option<PathBuf>,
     /// The number of keys in use at a time. Default: 8.
     pub keys: Option<u32>,
     /// The most changes that a key gets before a new one takes its place. Default: 64.
@@ -171,11 +171,12 @@ impl Declaration {
         for (f, function) in all {
             let why = match () {
                 () if function.r#final && !function.value.can_be_repeated() => Some(
-                    "a final call is sent to each node, so its value cannot be `fresh` or `seen`".to_owned(),
+                    "a final call is sent to each node, so its value cannot be `fresh` or `seen`"
+                        .to_owned(),
                 ),
-                () if !function.r#final && function.weight() == 0 => {
-                    Some("it would never be called: its weight is 0, and it is not final".to_owned())
-                }
+                () if !function.r#final && function.weight() == 0 => Some(
+                    "it would never be called: its weight is 0, and it is not final".to_owned(),
+                ),
                 () => Calls::wrong_name(f),
             };
             if let Some(why) = why {

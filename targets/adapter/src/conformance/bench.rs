@@ -12,7 +12,10 @@ use std::{
 };
 
 use control::Node;
-use history::{Key, Outcome, Reason, RegisterCall, RegisterOp, RegisterReturn, ops::{Anything, AnythingCall, AnythingReturn}};
+use history::{
+    Key, Outcome, Reason, RegisterCall, RegisterOp, RegisterReturn,
+    ops::{Anything, AnythingCall, AnythingReturn},
+};
 use kit::{Client, Lacks};
 use serde_json::Value;
 use tokio::time::timeout;

@@ -75,7 +75,10 @@ async fn does_what_it_says(calls: &mut Calls<'_>) -> Seen {
             && !has_worked(span.call.f)
         {
             return bad(
-                format!("{} on a healthy node: {why}", Anything::describe_call(&span.call)),
+                format!(
+                    "{} on a healthy node: {why}",
+                    Anything::describe_call(&span.call)
+                ),
                 "inspect the request with schism adapter try; an answer that says no needs `mismatch` or `absent`, or \"ok\" from a program",
             );
         }
@@ -114,7 +117,10 @@ async fn lies(calls: &mut Calls<'_>) -> Seen {
         let mut following = Vec::new();
         for _ in 0..FOLLOWING {
             let read = (0..CALLS).find_map(|_| calls.draw(1).filter(Own::is_read));
-            following.extend(read.map(|it| AnythingCall { key: key.clone(), ..it }));
+            following.extend(read.map(|it| AnythingCall {
+                key: key.clone(),
+                ..it
+            }));
         }
         for call in following {
             calls.make(1, call, Mode::Pass).await;

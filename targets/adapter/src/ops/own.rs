@@ -70,7 +70,9 @@ fn functions<'a>(
     match workload.functions.iter().find(|f| !all.contains_key(*f)) {
         Some(f) => Err((
             None,
-            format!("`{f}` is missing: each of the `calls` of workloads.{name} needs a request under ops.{name}"),
+            format!(
+                "`{f}` is missing: each of the `calls` of workloads.{name} needs a request under ops.{name}"
+            ),
         )),
         None => Ok(all),
     }

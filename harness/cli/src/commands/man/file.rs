@@ -113,6 +113,12 @@ fn keys() -> Vec<Key> {
             only: Some(target.name),
         }));
     }
+    keys.push(Key {
+        path: "workloads.NAME.check".to_owned(),
+        default: String::new(),
+        about: "for any workload but command: your own checker, a program that gets the path of the history and prints its violations".to_owned(),
+        only: None,
+    });
     for subject in analysis::workloads().iter().filter(|s| s.is_driven()) {
         let Some(workload) = subject.workload else {
             continue;
@@ -219,7 +225,9 @@ mod tests {
                 // Old names of settings that now belong to `run`. The page does not list them.
                 let moved =
                     ["rate", "concurrency"].map(|name| format!("workloads.register.{name}"));
-                let is_map = maps.contains(&key) || moved.iter().any(|old| old == key);
+                let is_checker = key.starts_with("workloads.") && key.ends_with(".check");
+                let is_map =
+                    maps.contains(&key) || is_checker || moved.iter().any(|old| old == key);
                 let there = page
                     .iter()
                     .any(|p| p == key || p.starts_with(&format!("{key}.")));
