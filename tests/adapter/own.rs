@@ -75,22 +75,37 @@ impl Drop for Server {
     }
 }
 
+/// Runs an adapter on a sound server, and on one that books a seat twice.
+fn passes_and_finds_a_double_booking(adapter: &str) {
+    let shell = project(adapter);
+    let sound = Server::start(&shell, "sound");
+    shell.judged(&sound.run(&["--time", "1s"])).code(0);
+    let history = shell.records("history.jsonl");
+    for f in ["book", "cancel", "look"] {
+        assert!(history.iter().any(|it| it["f"] == f && it["type"] == "ok"));
+    }
+    assert!(history.iter().all(|it| it["f"] != "next"));
+    let racy = Server::start(&shell, "racy");
+    let until_found = [&UNTIL_FOUND[..], &["--keys", "1", "--rate", "400/s"]].concat();
+    shell.judged(&racy.run(&until_found)).code(1).says("book");
+}
+
 #[test]
 #[ignore = "needs python3"]
-fn requests_and_programs_pass_on_a_sound_server_and_find_a_double_booking() {
-    for adapter in [ADAPTER.to_owned(), by_program(), chosen_by_program()] {
-        let shell = project(&adapter);
-        let sound = Server::start(&shell, "sound");
-        shell.judged(&sound.run(&["--time", "1s"])).code(0);
-        let history = shell.records("history.jsonl");
-        for f in ["book", "cancel", "look"] {
-            assert!(history.iter().any(|it| it["f"] == f && it["type"] == "ok"));
-        }
-        assert!(history.iter().all(|it| it["f"] != "next"));
-        let racy = Server::start(&shell, "racy");
-        let until_found = [&UNTIL_FOUND[..], &["--keys", "1", "--rate", "400/s"]].concat();
-        shell.judged(&racy.run(&until_found)).code(1).says("book");
-    }
+fn requests_find_a_double_booking() {
+    passes_and_finds_a_double_booking(ADAPTER);
+}
+
+#[test]
+#[ignore = "needs python3"]
+fn calls_to_a_program_find_a_double_booking() {
+    passes_and_finds_a_double_booking(&by_program());
+}
+
+#[test]
+#[ignore = "needs python3"]
+fn calls_that_a_program_chooses_find_a_double_booking() {
+    passes_and_finds_a_double_booking(&chosen_by_program());
 }
 
 #[test]
@@ -218,6 +233,22 @@ fn an_unknown_workload_or_function_is_answered_with_the_way_to_declare_it() {
     ] {
         shell.schism(args).code(2).says("`workloads.NAME`");
     }
+}
+
+#[test]
+#[ignore = "needs root, sshd, nft and python3"]
+fn a_violation_before_the_crash_is_not_blamed_on_it() {
+    let _alone = root::alone(&["python3"]);
+    let shell = project(&ADAPTER.replace("default: sound", "default: blind"));
+    let crashes = ["--schedule", "crashes", "--keys", "1", "--fail-fast"];
+    shell
+        .judged(&[&["run", "x.yaml", "--lab", "1"], &crashes[..]].concat())
+        .code(1);
+    let cause = &shell.record("cause.json")["cause"];
+    assert!(
+        cause["needs"] == serde_json::json!([]) && cause["tested"] == true,
+        "{cause}"
+    );
 }
 
 #[test]

@@ -6,7 +6,7 @@ pub(crate) mod kept;
 
 use std::{sync::OnceLock, time::Duration};
 
-use checkers::{Budget, Checker, Verdict, online::SoFar};
+use checkers::{Budget, Checker, Verdict, linear::Judge, online::SoFar};
 use clients::{
     ClientPool, Setup, WorkloadRunner,
     settings::{ReadsSettings, Settings},
@@ -171,8 +171,9 @@ impl WorkloadRunner for Runner {
         // The model is slow, and the journal waits for it. So it watches only if a violation would end the run.
         let model = model.clone().filter(|_| setup.fail_fast.is_some());
         let watch = model.map(|model| {
-            let judges =
-                move |_: &History<Anything>| vec![model.judge(None) as Box<dyn Checker<Anything>>];
+            let judges = move |_: &History<Anything>| {
+                vec![Box::new(Hurried(model.judge(None))) as Box<dyn Checker<Anything>>]
+            };
             Box::new(SoFar::<Anything>::new(workloads::LINEARIZABLE, judges)) as _
         });
         let setup = Setup {
@@ -182,6 +183,28 @@ impl WorkloadRunner for Runner {
             ..setup
         };
         self.usual.open_watched(setup, watch)
+    }
+}
+
+/// A model with a small part of the budget, since a search that has no end in sight must not hold up a run.
+struct Hurried(Box<dyn Judge<Anything>>);
+
+impl Checker<Anything> for Hurried {
+    fn name(&self) -> &str {
+        self.0.name()
+    }
+
+    fn decides(&self) -> String {
+        self.0.decides()
+    }
+
+    fn limits(&self) -> &'static str {
+        self.0.limits()
+    }
+
+    fn check(&self, history: &History<Anything>, budget: Budget) -> Verdict {
+        let steps = budget.steps / 100;
+        self.0.check(history, Budget { steps, ..budget })
     }
 }
 

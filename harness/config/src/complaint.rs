@@ -124,7 +124,7 @@ pub(super) fn said(message: &str) -> String {
             || before.rsplit(": ").nth(1).is_some_and(|it| {
                 it.starts_with("ops.") && it.matches('.').count() == 1 && !there.contains(&"get")
             });
-        let advice = match is_of_calls && nearest.is_none() {
+        let advice = match is_of_calls {
             true => format!("\n{HOW_TO_DECLARE}"),
             false => String::new(),
         };

@@ -205,8 +205,11 @@ pub(super) fn examine(
         diagnosis,
     };
     let untested = experiments.cause();
-    let (mut kept, task, error) = match experiments.conduct(&causes, tried.end == End::FailedAgain)
-    {
+    let diagnosed = match tried.is_before_faults {
+        true => Ok(experiments.without_crash(&causes)),
+        false => experiments.conduct(&causes, tried.end == End::FailedAgain),
+    };
+    let (mut kept, task, error) = match diagnosed {
         Ok(Diagnosed::Known) => return Ok(()),
         Ok(Diagnosed::New(smallest)) => (smallest.map_or(tried, |it| *it), experiments.task, None),
         unclear => {
@@ -237,6 +240,15 @@ enum Diagnosed {
 }
 
 impl Experiments<'_> {
+    /// Concludes that the failure needs no crash, because the recording has it already. Every later state would show it again.
+    fn without_crash(&mut self, causes: &Causes) -> Diagnosed {
+        self.diagnosis.cause.tested = true;
+        match causes.known.iter().any(|it| it.is(&self.diagnosis.cause)) {
+            true => Diagnosed::Known,
+            false => Diagnosed::New(None),
+        }
+    }
+
     /// Makes the experiments. `is_unjudged` says that the first trial was cut short.
     fn conduct(&mut self, causes: &Causes, is_unjudged: bool) -> Result<Diagnosed, Failure> {
         let first = self.task.clone();

@@ -85,6 +85,8 @@ pub(super) struct Tried {
     pub(super) title: String,
     /// The harm of that finding.
     pub(super) harm: Harm,
+    /// Whether the calls that prove it had all ended before the first fault.
+    pub(super) is_before_faults: bool,
     /// See [`analysis::health::Excuses::violent_end`].
     pub(super) violent_end: Option<String>,
     /// The warning about a server that ended at a start.
@@ -325,6 +327,7 @@ impl Log {
             dir: self.monitor.dir,
             title: String::new(),
             harm: Harm::default(),
+            is_before_faults: false,
             crash: None,
             recovery: None,
             trouble: None,
@@ -387,7 +390,11 @@ impl Log {
         let mut mark =
             signature::Mark::new(&found.code, &signature, Some(is_documented(found.number)));
         mark.code = mark.oracle().to_owned();
+        let is_later = |it: &FaultSpan| found.finding.until < it.began;
+        let is_before_faults = !found.finding.witness.is_empty()
+            && FaultSpan::collect(&self.faults).iter().all(is_later);
         let mut tried = self.into_tried(End::Failed(mark));
+        tried.is_before_faults = is_before_faults;
         tried.title.clone_from(&found.title);
         tried.harm = found.harm;
         Ok(tried)
