@@ -5,7 +5,9 @@
 
 pub mod account;
 pub mod calls;
+pub mod checker;
 pub mod crashes;
+pub mod declared;
 mod end;
 pub mod guesses;
 pub mod headroom;
@@ -27,17 +29,19 @@ use ::clients::{WorkloadRunner, settings::ReadsSettings};
 use ::exit::Failure;
 use checkers::{Budget, linear::models::NAMES};
 use history::foreign::Format;
+use parking_lot::Mutex;
 use reports::{Report, escape::inert};
 use runner::store::HISTORY;
 pub use workloads::reading::{Assumed, Fact, Guess, Initial, Overturns, Reading};
-use workloads::{Shape, Workload};
+use workloads::{Shape, Workload, own::HOW_TO_DECLARE};
 
 use self::{
+    declared::kept::{self, Kept},
     models::MODELS,
     typed::{From, InStretches, Opening, as_model, in_stretches, typed},
 };
 pub use self::{
-    own::is_running as has_model_program,
+    own::OwnModel,
     typed::{DynHistory, Notation, save},
 };
 use crate::judge::{About, RunRecord};
@@ -57,6 +61,10 @@ pub struct DynWorkload {
     pub expects: fn() -> Vec<&'static str>,
     /// The parts that are needed to run a workload; `None` for a model.
     pub workload: Option<Asked>,
+    /// The program that `--model` names.
+    pub model: Option<&'static OwnModel>,
+    /// What a run has kept of a workload that its adapter declared.
+    kept: Option<&'static Kept>,
     /// The function names that the subject's calls can have, such as `read`.
     functions: &'static [&'static str],
     /// The names that other tools use for the same functions.
@@ -131,6 +139,8 @@ impl DynWorkload {
                 driven: &clients::Of::<W>::THIS,
                 long: in_stretches::<W>,
             }),
+            model: None,
+            kept: None,
             functions: W::FUNCTIONS,
             fits: W::fits,
             other_functions: W::OTHER_FUNCTIONS,
@@ -166,7 +176,6 @@ impl DynWorkload {
             let history = self.open(path, &ask.reading)?;
             history.judge(ask).map(|report| (history, report))
         })?;
-        own::sound()?;
         Ok(self.judged(history, report))
     }
 
@@ -184,13 +193,45 @@ impl DynWorkload {
         if how.total.is_some() && self.name != <workloads::Banks as Workload>::NAME {
             return Err(Failure::usage("--total is for the history of a bank"));
         }
-        (self.open)(From::File(path), how)
+        self.opened(From::File(path), how)
+    }
+
+    fn opened(&self, from: From<'_>, how: &Reading) -> Opening {
+        match (self.kept, self.model) {
+            (Some(kept), model) => typed::declared(from, how, kept, model),
+            (None, Some(model)) => model.open(from, how),
+            (None, None) => (self.open)(from, how),
+        }
+    }
+
+    /// Returns the flag and its value with which `schism check` judges a file in the same way. Calls that only a user's checker
+    /// understands have none.
+    pub fn selector(&self) -> Option<[&str; 2]> {
+        match self.kept {
+            Some(_) => Some(["--model", self.kept_model()?.to_str()?]),
+            None if std::ptr::eq(self, &checker::ANY_CALLS) => None,
+            None => Some([self.option, self.name]),
+        }
+    }
+
+    /// Returns the copy of the model that the run of a declared workload has kept.
+    pub fn kept_model(&self) -> Option<&Path> {
+        self.kept?.model.as_deref()
+    }
+
+    /// Returns the workload with that copy as its judge. This executes a file of the run's folder.
+    pub fn with_kept_model(&'static self) -> Result<&'static Self, Failure> {
+        let Some(path) = self.kept_model().filter(|_| self.model.is_none()) else {
+            return Ok(self);
+        };
+        let model = Some(&*Box::leak(Box::new(OwnModel::load(path)?)));
+        Ok(Box::leak(Box::new(Self { model, ..*self })))
     }
 
     /// Returns two lists of checkers: those for the expected level, and those that apply to every run.
     pub fn checkers(&self, expect: &'static str) -> Result<(Vec<About>, Vec<About>), Failure> {
         let reading = Reading::default();
-        (self.open)(From::Nothing, &reading)?.checkers(&Ask {
+        self.opened(From::Nothing, &reading)?.checkers(&Ask {
             expect,
             reading,
             circumstances: RunRecord::default(),
@@ -269,7 +310,7 @@ pub fn workloads() -> &'static [DynWorkload] {
     })
 }
 
-/// Returns all levels of a workload, or an empty list for a model. The list is `'static`, because configuration errors keep a
+/// Returns all levels of a workload. The list is `'static`, because configuration errors keep a
 /// reference to it.
 pub fn expectations(subject: &DynWorkload) -> &'static [&'static str] {
     static ALL: OnceLock<Vec<(&'static str, Vec<&'static str>)>> = OnceLock::new();
@@ -279,16 +320,29 @@ pub fn expectations(subject: &DynWorkload) -> &'static [&'static str] {
             .collect()
     });
     let own = all.iter().find(|(name, _)| *name == subject.name);
-    own.map_or(&[], |(_, expects)| expects)
+    own.map_or_else(|| &*(subject.expects)().leak(), |(_, expects)| expects)
 }
 
-/// Returns the names of all workloads that can be run.
+/// Returns the names of the built-in workloads that can be run.
 pub fn driven() -> &'static [&'static str] {
     static NAMES: OnceLock<Vec<&'static str>> = OnceLock::new();
     NAMES.get_or_init(|| {
         let driven = workloads().iter().filter(|s| s.is_driven());
         driven.map(|s| s.name).collect()
     })
+}
+
+/// Returns the same names, and those that adapters have declared.
+pub fn runnable() -> &'static [&'static str] {
+    static NAMES: Mutex<&[&str]> = Mutex::new(&[]);
+    let mut declared = Vec::from_iter(declared::all().into_iter().map(|it| it.name));
+    declared.sort_unstable();
+    declared.dedup();
+    let (all, mut names) = ([driven(), &declared].concat(), NAMES.lock());
+    if **names != all {
+        *names = all.leak();
+    }
+    *names
 }
 
 /// Returns everything that can be checked: the workloads, then the models.
@@ -301,14 +355,20 @@ pub fn named(name: &str) -> Result<&'static DynWorkload, Failure> {
     let found = workloads()
         .iter()
         .find(|s| s.name == name || s.also.contains(&name));
+    let found = found.or_else(|| declared::all().into_iter().find(|it| it.name == name));
     found.ok_or_else(|| {
         let names = names();
         Failure::usage(format!(
-            "no workload {name:?}{}\n{}",
+            "no workload {name:?}{}\n{}\n{HOW_TO_DECLARE}",
             hint(name, &names),
             list_of_workloads()
         ))
     })
+}
+
+/// Finds the workload whose history is in this folder of a run. The model of a declared one is not started, and judges nothing.
+pub fn recorded(folder: &Path, name: &str) -> Result<&'static DynWorkload, Failure> {
+    kept::subject(folder, name)?.map_or_else(|| named(name), Ok)
 }
 
 /// Lists the values of `--workload`, one per line.
@@ -380,7 +440,8 @@ pub fn run(dir: &Path, own: &Path, circumstances: RunRecord) -> Result<Judged, F
 fn run_here(dir: &Path, own: &Path, mut circumstances: RunRecord) -> Result<Judged, Failure> {
     circumstances.crashes = crashes::Tally::read(dir);
     circumstances.stored_proofs = record::proofs(dir);
-    let subject = named(&circumstances.meta.workload)?;
+    circumstances.answer = checker::of_run(dir, own, &circumstances)?;
+    let subject = kept::for_run(own, &circumstances)?;
     let expect = subject.expectation(Some(&circumstances.meta.expectation))?;
     let ask = Ask {
         expect,

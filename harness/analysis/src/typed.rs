@@ -2,6 +2,7 @@
 
 use std::{
     any::Any,
+    borrow::Cow,
     io::{self, Write},
     path::Path,
 };
@@ -19,12 +20,16 @@ use reports::{
     escape::{PROSE, inert},
 };
 use workloads::{
-    Checks, LINEARIZABLE, MakesJudge, Workload,
+    Checks, LINEARIZABLE, Workload,
+    own::Own,
     reading::{self, Assumed, Guess, Import, Initial, Read, Reading},
 };
 
 use super::Ask;
 use crate::{
+    OwnModel,
+    checker::{Answer, Source},
+    declared::kept::{Kept, Unasked},
     end::OfRuns,
     judge,
     judge::{About, Case, Rules, bound::Bound},
@@ -111,6 +116,24 @@ fn of_workload<W: Workload>(from: From<'_>, how: &Reading, is_model: bool) -> Op
     opened(from, how, W::import, By::of::<W>(is_model))
 }
 
+/// Reads the history of a workload that an adapter has declared. `model` is the copy that its run has kept, if that is to judge.
+pub(crate) fn declared(
+    from: From<'_>,
+    how: &Reading,
+    kept: &Kept,
+    model: Option<&'static OwnModel>,
+) -> Opening {
+    let mut by = By::of::<Own>(false);
+    by.judge = model.map(|model| &*Box::leak(Box::new(|_: &Assumed| model.judge(None))) as _);
+    if kept.model.is_some() {
+        by.checkers = Some(|_, _, _| Ok(vec![Box::new(Unasked)]));
+    }
+    (by.classifier.holds, by.rules.reads_back) = (None, kept.reads_back);
+    let mut opened = read(from, how, Own::import, by)?;
+    opened.read.history = kept.with_roles(opened.read.history);
+    Ok(Box::new(opened))
+}
+
 /// Reads a file as a history of one operation type, to check its linearizability.
 pub(crate) fn linearizable<O: Codec>(
     from: From<'_>,
@@ -118,8 +141,22 @@ pub(crate) fn linearizable<O: Codec>(
     import: Import<O>,
     judge: MakesJudge<O>,
 ) -> Opening {
+    with_judge(from, how, import, Some(judge))
+}
+
+/// Reads a file as a history for which there is no built-in checker.
+pub(crate) fn unjudged<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>) -> Opening {
+    with_judge(from, how, import, None)
+}
+
+fn with_judge<O: Codec>(
+    from: From<'_>,
+    how: &Reading,
+    import: Import<O>,
+    judge: Option<MakesJudge<O>>,
+) -> Opening {
     let by = By {
-        judge: Some(judge),
+        judge,
         checkers: None,
         alone: |_, part, _| (part, None),
         durability: |_| None,
@@ -136,7 +173,16 @@ pub(crate) fn linearizable<O: Codec>(
     opened(from, how, import, by)
 }
 
-fn opened<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>, mut by: By<O>) -> Opening {
+fn opened<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>, by: By<O>) -> Opening {
+    Ok(Box::new(read(from, how, import, by)?))
+}
+
+fn read<O: Codec>(
+    from: From<'_>,
+    how: &Reading,
+    import: Import<O>,
+    mut by: By<O>,
+) -> Result<Opened<O>, Failure> {
     let mut read = match from {
         From::File(path) => {
             by.rules.final_reads = FinalReads::beside(path);
@@ -148,8 +194,11 @@ fn opened<O: Codec>(from: From<'_>, how: &Reading, import: Import<O>, mut by: By
     for line in &mut read.told {
         line.text = inert(&line.text, PROSE);
     }
-    Ok(Box::new(Opened { read, by }))
+    Ok(Opened { read, by })
 }
+
+/// A function that creates the checker of linearizability. It may hold a model of the user's.
+type MakesJudge<O> = &'static (dyn Fn(&Assumed) -> Box<dyn Judge<O>> + Sync);
 
 /// A function that creates the checkers of a history from the assumptions and the expected level.
 type MakesChecks<O> = fn(&History<O>, &Assumed, &str) -> Checks<O>;
@@ -178,7 +227,7 @@ impl<O: Codec> By<O> {
     /// Returns the checkers of a workload. `is_model` says whether the user named it as a model.
     fn of<W: Workload<Op = O>>(is_model: bool) -> Self {
         Self {
-            judge: W::JUDGE,
+            judge: const { &W::JUDGE }.as_ref().map(|it| it as _),
             checkers: Some(W::checkers),
             alone: W::alone,
             durability: W::durability,
@@ -276,7 +325,19 @@ impl<O: Codec> Opened<O> {
 
 impl<O: Codec> DynHistory for Opened<O> {
     fn judge(&self, ask: &Ask) -> Result<Report, Failure> {
-        Ok(self.report(&self.checks(ask)?, None, ask))
+        let (checks, mut ask) = (self.checks(ask)?, Cow::Borrowed(ask));
+        // Each reading of a file is another history.
+        if let Source::Named {
+            program,
+            workload: None,
+        } = &ask.circumstances.checker
+            && ask.circumstances.judged.is_none()
+        {
+            let write = |out: &mut dyn Write| self.write(Notation::Journal, out);
+            let answer = Answer::ask(program, &ask.circumstances.meta, write)?;
+            ask.to_mut().circumstances.answer = Some(answer);
+        }
+        Ok(self.report(&checks, None, &ask))
     }
 
     fn checkers(&self, ask: &Ask) -> Result<(Vec<About>, Vec<About>), Failure> {

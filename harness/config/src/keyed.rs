@@ -11,6 +11,8 @@ use serde::{
     de::{self, DeserializeSeed, Error as _, MapAccess, Visitor},
 };
 
+use super::checker_key::WithChecker;
+
 /// A deserializer for a key that must be in the given list.
 struct OneOf(&'static [&'static str]);
 
@@ -90,7 +92,7 @@ pub(super) fn workloads_in<E: de::Error>(text: &str) -> Result<Vec<&'static str>
     for word in words_in(text) {
         let named = analysis::named(word).ok().filter(|it| it.is_driven());
         let name = named
-            .ok_or_else(|| E::unknown_variant(word, analysis::driven()))?
+            .ok_or_else(|| E::unknown_variant(word, analysis::runnable()))?
             .name;
         if all.contains(&name) {
             return Err(E::custom(format!("{name} appears twice")));
@@ -104,9 +106,26 @@ pub(super) fn workloads_in<E: de::Error>(text: &str) -> Result<Vec<&'static str>
 
 /// The settings of workloads, by name.
 #[derive(Debug, Clone, Default)]
-pub struct Workloads(BTreeMap<&'static str, Settings>);
+pub struct Workloads(
+    BTreeMap<&'static str, Settings>,
+    BTreeMap<&'static str, String>,
+);
 
 impl Workloads {
+    /// Returns the path of the user's checker of a workload.
+    pub fn checker(&self, workload: &str) -> Option<&str> {
+        self.1.get(workload).map(String::as_str)
+    }
+
+    /// Adds the checkers that a target names, for the workloads that have none.
+    pub(super) fn add_checkers_of(&mut self, target: &registry::RegisteredTarget) {
+        for (workload, path) in target.checkers() {
+            self.1
+                .entry(workload)
+                .or_insert_with(|| path.display().to_string());
+        }
+    }
+
     /// Returns the settings of a workload.
     pub fn of(&self, name: WorkloadName) -> Option<Settings> {
         let said = self.0.get(name.0).cloned();
@@ -126,12 +145,18 @@ impl<'de> Deserialize<'de> for Workloads {
                 f.write_str("a map of workloads, each with its own values")
             }
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Workloads, A::Error> {
-                let mut all = BTreeMap::new();
-                let names = || OneOf(analysis::driven());
+                let (mut all, mut checkers) = (BTreeMap::new(), BTreeMap::new());
+                let names = || OneOf(analysis::runnable());
                 while let Some(name) = map.next_key_seed(names())? {
-                    all.insert(name, map.next_value_seed(Own(name))?);
+                    let (settings, checker) = match name {
+                        // Its `check` is a shell command.
+                        clients::command::NAME => (map.next_value_seed(Own(name))?, None),
+                        _ => map.next_value_seed(WithChecker(Own(name)))?,
+                    };
+                    all.insert(name, settings);
+                    checkers.extend(checker.map(|it| (name, it)));
                 }
-                Ok(Workloads(all))
+                Ok(Workloads(all, checkers))
             }
         }
         from.deserialize_map(Each)
@@ -181,7 +206,7 @@ impl<'de> Deserialize<'de> for Expect {
             }
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Expect, A::Error> {
                 let mut all = BTreeMap::new();
-                let names = || OneOf(analysis::driven());
+                let names = || OneOf(analysis::runnable());
                 while let Some(name) = map.next_key_seed(names())? {
                     let subject = analysis::named(name).map_err(A::Error::custom)?;
                     all.insert(name, map.next_value_seed(LevelOf(subject))?);

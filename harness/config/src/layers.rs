@@ -47,6 +47,8 @@ pub enum Origin {
 impl Origin {
     /// The origin of every value that a hunt sets.
     pub const HUNT: Self = Self::Flag("schism hunt");
+    /// The origin of every value that `schism shrink` sets.
+    pub const SHRINK: Self = Self::Flag("schism shrink");
     /// The origin of a value that is set because the baseline accepts findings.
     pub const BASELINE: Self = Self::Flag("--baseline");
 }
@@ -357,7 +359,11 @@ impl Layers {
             )
         })?;
         layers.check_options(&mut config.target)?;
-        let read = config.target.read_urls(target_of(&layers.tree));
+        let target = target_of(&layers.tree);
+        if let Some(target) = target {
+            config.workloads.add_checkers_of(target);
+        }
+        let read = config.target.read_urls(target);
         read.map_err(|why| {
             Failure::usage(format!("{}: target.at: {why}", layers.origin("target.at")))
         })?;

@@ -8,6 +8,7 @@ pub mod account;
 mod assertion_reader;
 mod audit;
 pub(crate) mod changed_files;
+mod chores;
 mod context;
 #[cfg(feature = "agent")]
 mod crashes;

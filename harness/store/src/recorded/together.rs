@@ -26,6 +26,24 @@ pub fn place(run: &Path, meta: &RunMeta, workload: &str) -> Result<PathBuf, Fail
     folder(run, own)
 }
 
+/// Returns the run's copy of the model of a workload, if that has one of the user's.
+pub fn model(run: &Path, meta: &RunMeta, workload: &str) -> Option<PathBuf> {
+    let beside = place(run, meta, workload).ok();
+    // `Parts::judge` takes the history of a single workload from the run's own folder.
+    let mut places = beside
+        .iter()
+        .map(PathBuf::as_path)
+        .chain((workload == meta.workload).then_some(run));
+    places.find_map(|it| {
+        Some(
+            analysis::recorded(it, workload)
+                .ok()?
+                .kept_model()?
+                .to_owned(),
+        )
+    })
+}
+
 fn folder(run: &Path, workload: &WorkloadMeta) -> Result<PathBuf, Failure> {
     let mut parts = Path::new(&workload.folder).components();
     match parts.all(|it| matches!(it, Component::Normal(_))) {
