@@ -159,12 +159,21 @@ pub(crate) fn faults_line(report: &Report) -> String {
         [] => String::new(),
         kinds => format!("; not tested: {}", kinds.join(", ")),
     };
+    let spans = report.faults.iter().map(|it| &it.span);
+    let stay = spans.filter(|it| it.has_no_undo() && it.injected.and(it.healed).is_some());
+    let (stay, healed) = match stay.count() as u64 {
+        0 => (String::new(), n.healed),
+        stay => (
+            format!(", {} with nothing to undo", grouped(stay)),
+            n.healed.saturating_sub(stay),
+        ),
+    };
     format!(
-        "{} planned, {} injected, {} verified, {} healed{unverified}",
+        "{} planned, {} injected, {} verified, {} healed{stay}{unverified}",
         grouped(n.planned),
         grouped(n.injected),
         grouped(n.verified),
-        grouped(n.healed)
+        grouped(healed)
     )
 }
 

@@ -13,7 +13,6 @@ run: { time: 32s, rate: 40/s, concurrency: 6 }
 schedule:
   script:
     - { at: 1s, inject: maintenance }
-    - { at: 4s, heal: maintenance }
     - { at: 6s, inject: move-leader, for: 1s }
     - { at: 11s, inject: membership@n2, for: 2s }
     - { at: 27s, inject: { upgrade: { at: n1 } }, for: 1s }

@@ -23,7 +23,7 @@ fn a_bug_report_says_what_the_power_failure_took_and_real_filesystems_confirm_it
     let _alone = root::alone(&NEEDS);
     let shell = Shell::new();
     let script =
-        format!("{{ at: 1s, inject: maintenance }}, {{ at: 1100ms, heal: maintenance }}, {POWER}");
+        format!("{{ at: 1s, inject: maintenance }}, {{ at: 1500ms, heal: maintenance }}, {POWER}");
     run(&shell, "none", &script, &SHORT)
         .code(1)
         .says("2 verified");

@@ -86,7 +86,7 @@ fn a_queue_keeps_every_message_during_chores_and_changes_of_leaders_and_members(
     let shell = Shell::new();
     shell.write("nats.yaml", TASKS);
     let ended = shell.judged(&["run", "nats.yaml"]).code(0);
-    ended.says("8 verified, 8 healed");
+    ended.says("8 verified, 2 healed");
     root::assert_nothing_left(shell.path());
 }
 

@@ -89,7 +89,7 @@ schedule:
         shell
             .judged(&["run", "tasks.yaml", "--rate", "50/s"])
             .code(0)
-            .says("3 injected, 3 verified, 3 healed");
+            .says("3 injected, 3 verified, 2 healed");
         root::assert_nothing_left(shell.path());
     }
 }

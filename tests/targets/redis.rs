@@ -389,7 +389,7 @@ schedule:
         shell
             .judged(&["run", "tasks.yaml", "--rate", "50/s"])
             .code(0)
-            .says("3 injected, 3 verified, 3 healed");
+            .says("3 injected, 3 verified, 2 healed");
         Page::of_latest(shell.path(), "valkey-tasks").says(&["valkey-9.1.0"]);
         root::assert_nothing_left(shell.path());
     }

@@ -1,12 +1,34 @@
-//! Refuses a duration for chores that have no undo. Such a fault would seem to end while its effect stays.
+//! The duration of chores that have no undo. With `for`, such a fault would seem to end while its effect stays.
+
+use std::time::Duration;
 
 use config::{Config, Origin, Schedule};
 use control::{Cluster, System};
 use exit::Failure;
+use files::duration::TimeRange;
 use nemesis::{
     Arrangement, FaultSpec, Line, Maintenance,
     story::{Story, Verb},
 };
+
+/// The time for which such a chore counts as going on.
+const BRIEF: Duration = Duration::from_secs(1);
+
+/// Ends the lines of a script that have such a chore, which would otherwise be a suspect until the end of the run.
+pub(super) fn end_lines(config: &mut Config, cluster: &Cluster, system: &dyn System) {
+    if let Schedule::Live(spec) = &mut config.schedule
+        && let Arrangement::Script(lines) = &mut spec.arrangement
+        && lines.iter().all(|it| it.heal.is_none())
+    {
+        for line in lines {
+            if let Some(FaultSpec::Maintenance(it)) = &line.inject
+                && it.lasts(cluster.nodes(), system) == Some(false)
+            {
+                line.lasting.get_or_insert(TimeRange::exactly(BRIEF));
+            }
+        }
+    }
+}
 
 /// Refuses `for` where the user has written it. The chores of built-in targets break nothing, and have always taken it.
 pub(super) fn refuse_for(

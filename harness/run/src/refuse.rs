@@ -124,6 +124,7 @@ pub(super) fn impossible(
 ) -> Result<Capabilities, Failure> {
     leaderless(config, system)?;
     super::chores::refuse_for(config, cluster, system)?;
+    super::chores::end_lines(config, cluster, system);
     let prepared = preflight(&config.faults, cluster, system, &ourselves()?)
         .map_err(|refusals| unsupported(system, &refusals))?;
     if let Some(words) = left_out(&prepared.left_out, &config.target.adapter) {

@@ -114,7 +114,7 @@ pub(super) fn run_with_retries(
     before_next_start: &dyn Fn(),
 ) -> Result<bool, String> {
     let remote = cluster.remote(node);
-    let mut starts = 0;
+    let (mut starts, mut answer) = (0, None);
     loop {
         let left = until.saturating_duration_since(Instant::now()).max(LEAST);
         let done = remote.exec(&bounded(command, left));
@@ -133,9 +133,15 @@ pub(super) fn run_with_retries(
         if ended && (late || starts == STARTS) {
             return Ok(false);
         }
+        // The last try has little time, so an earlier one says more.
+        let why = match answer.take() {
+            Some(earlier) if matches!(error, Error::Deadline { .. }) => earlier,
+            _ => error.to_string(),
+        };
         if late {
-            return Err(error.to_string());
+            return Err(why);
         }
+        answer = Some(why);
         if ended {
             before_next_start();
         }

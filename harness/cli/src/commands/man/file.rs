@@ -226,7 +226,8 @@ mod tests {
                 let moved =
                     ["rate", "concurrency"].map(|name| format!("workloads.register.{name}"));
                 let is_checker = key.starts_with("workloads.") && key.ends_with(".check");
-                let is_map = maps.contains(&key) || is_checker || moved.iter().any(|old| old == key);
+                let is_map =
+                    maps.contains(&key) || is_checker || moved.iter().any(|old| old == key);
                 let there = page
                     .iter()
                     .any(|p| p == key || p.starts_with(&format!("{key}.")));
