@@ -58,7 +58,7 @@ fn of_faults(coverage: Coverage, circumstances: &RunRecord) -> Coverage {
 fn awaited(fault: &FaultSpan) -> FaultSpan {
     let is_operation = matches!(fault.kind.parse(), Ok(Kind::Maintenance | Kind::MoveLeader));
     let mut fault = fault.clone();
-    if is_operation && fault.injected.is_some() && fault.healed.is_some() {
+    if is_operation && !fault.facts.lasts && fault.injected.is_some() && fault.healed.is_some() {
         fault.injected = fault.healed;
     }
     fault
