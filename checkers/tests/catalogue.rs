@@ -11,6 +11,7 @@ use schism_checkers::catalogue;
 
 /// Strings that look like a code of the catalogue, but are not: names of checkers, properties and levels, and classes of errors.
 const NOT_CODES: &[&str] = &[
+    "own-invariant",
     "one-way",
     "no-progress",
     "no-start",
