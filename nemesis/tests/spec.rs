@@ -104,6 +104,8 @@ fn each_mistake_says_what_to_write() {
     ] {
         let all = word(mistake);
         let all = all.strip_prefix(said).expect(&all);
+        let (all, own) = all.split_once(". ").expect(all);
+        assert!(own.contains("{ maintenance: { chore: NAME } }"), "{own}");
         let words = all.replace(" and ", ", ");
         assert_eq!(
             words.split(", ").collect::<Vec<_>>(),
