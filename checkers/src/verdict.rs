@@ -91,6 +91,9 @@ pub struct Finding {
     /// The calls that the explanation names T1, T2 and so on.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub named: Vec<Index>,
+    /// The number of earlier calls that are not in the witness, and yield the state from which the proof starts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub given: Option<u64>,
     /// The earliest of the violations that `more` counts, if it came before this one. A checker need not set it.
     #[serde(skip)]
     pub earliest: Option<Box<Self>>,
@@ -122,6 +125,7 @@ impl Finding {
             nodes: Vec::new(),
             detail: None,
             named: Vec::new(),
+            given: None,
             earliest: None,
         }
     }

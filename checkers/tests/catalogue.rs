@@ -133,6 +133,8 @@ fn every_code_of_a_checker_is_in_the_catalogue_and_the_other_way_round() {
         .filter(|code| !used.contains(*code) && !txn.contains(&code.as_str()))
         // The codes of phantoms come from the same table as their rows.
         .filter(|code| !code.contains("-predicate"))
+        // Checkers have no clock, and start no programs.
+        .filter(|code| !["budget/time", "model/failed"].contains(&code.as_str()))
         // The account of a run reports it.
         .filter(|code| *code != "coverage/script-not-followed")
         // It comes from comparing the verdicts on several readings of a file.

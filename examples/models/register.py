@@ -1,23 +1,29 @@
-"""An example model. A model describes how an object must behave, so that schism can check whether a history is linearizable.
+"""A model: the rules of one object, by which schism checks whether a history is linearizable.
 
     schism check history.edn --model ./register.py
 
 This model is a register with read, write and cas. Edit INITIAL, OBSERVES and step() to describe what your system promises.
 """
+
 import json
 import sys
+from collections.abc import Iterator
+from typing import Any
 
 # The initial state: any JSON value. `schism check --initial VALUE` overrides it.
-INITIAL = None
+INITIAL: Any = None
 
-# The operations that never change the state. Listing them here lets schism give shorter proofs.
+# The functions that never change the state. Listing them makes the check faster.
 OBSERVES = ["read"]
 
+# Any of "process", "start" and "end". step() gets each as a further argument of that name. Times are in nanoseconds.
+NEEDS: list[str] = []
 
-def step(state, f, value, known, returned):
-    """Yields each state in which the call may leave the system. Yields nothing if the call is impossible in `state`.
 
-    `f` is the name of the operation, `value` is its argument, and `returned` is its result. If the result is unknown, `known` is
+def step(state: Any, f: str, value: Any, known: bool, returned: Any) -> Iterator[Any]:
+    """Yields each state in which the call may leave the object. Yields nothing if the call is impossible in `state`.
+
+    `f` is the name of the function, `value` is its argument, and `returned` is its result. If the result is unknown, `known` is
     False.
     """
     if f == "read":
@@ -33,13 +39,22 @@ def step(state, f, value, known, returned):
         raise ValueError(f"this model has no function {f}")
 
 
-# schism sends one JSON question per line. It asks for the initial state, or for the states that can follow a call.
-for line in map(json.loads, sys.stdin):
-    if "begin" in line:
-        first = line["begin"].get("initial", INITIAL)
-        said = {"states": [first], "observes": OBSERVES}
-    else:
-        call = line["call"]
-        known = "returned" in call
-        said = {"states": list(step(line["state"], call["f"], call["value"], known, call.get("returned")))}
-    print(json.dumps(said), flush=True)
+def serve() -> None:
+    """Answers schism's questions, each a line of JSON. You need not change this."""
+    answers, sys.stdout = sys.stdout.buffer, sys.stderr  # so that step() can print
+    decode, encode = json.JSONDecoder().raw_decode, json.JSONEncoder(separators=(",", ":")).encode
+    for line in sys.stdin.buffer:
+        asked = decode(line.decode())[0]
+        if "begin" in asked:
+            said = encode({"states": [asked["begin"].get("initial", INITIAL)], "observes": OBSERVES, "needs": NEEDS})
+        else:
+            call = asked["call"]
+            more = {name: call[name] for name in NEEDS}
+            states = list(step(asked["state"], call["f"], call["value"], "returned" in call, call.get("returned"), **more))
+            said = '{"states":' + (encode(states) if states else "[]") + "}"
+        answers.write(said.encode() + b"\n")
+        answers.flush()
+
+
+if __name__ == "__main__":
+    serve()

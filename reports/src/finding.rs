@@ -282,6 +282,14 @@ impl FindingView {
             "The evidence is the count of all calls".to_owned()
         } else if self.finding.witness.is_empty() {
             "The evidence comes from the nodes, not from calls".to_owned()
+        } else if let Some(given) = self.finding.given.filter(|_| self.finding.minimal) {
+            format!(
+                "{} of {} {} it, given the state after {}",
+                count(rows, "call", "calls"),
+                grouped(of.total()),
+                if rows == 1 { "proves" } else { "prove" },
+                count(given, "earlier call", "earlier calls"),
+            )
         } else if self.finding.minimal {
             format!(
                 "{} of {} {} enough to prove it",

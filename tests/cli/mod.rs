@@ -8,6 +8,7 @@ mod guesses;
 mod judging;
 mod listing;
 mod meanings;
+mod models;
 mod notations;
 mod options;
 mod ordinary_files;

@@ -9,6 +9,16 @@ pub(super) const DOUBTS: &[Doubt] = &[
         remedy: "write distinct values, which need no search, or use more keys or fewer clients",
     },
     Doubt {
+        code: "budget/time",
+        words: "the check of a history file had no verdict within --time-limit",
+        remedy: "raise the limit",
+    },
+    Doubt {
+        code: "model/failed",
+        words: "a model of your own crashed, was silent, or gave an invalid answer",
+        remedy: "correct the model, and check the history again",
+    },
+    Doubt {
         code: "history/assumption",
         words: "the verdict on a history file depends on something that the file does not state, such as the meaning of nil or the level",
         remedy: "state it with the flag that the verdict names",

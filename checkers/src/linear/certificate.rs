@@ -16,7 +16,7 @@
 //! recorded call at position 5, and `[5,1]` is its second part. A call of unknown outcome took effect if and only if it is listed
 //! in `calls`.
 
-use history::{History, Index, Key, Outcome};
+use history::{History, Index, Key, Operation, Outcome, Span};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
@@ -123,6 +123,9 @@ pub enum Refusal {
     /// The model does not allow this call at its position.
     #[error("the model does not allow the call at event {} after those before it", .0.0)]
     Impossible(Index),
+    /// A model of the user's failed, for this reason.
+    #[error("{0}")]
+    NoAnswer(String),
 }
 
 impl Certificate {
@@ -142,14 +145,46 @@ pub(crate) fn verify<M: Object>(
     initial: Option<i64>,
     certificate: &Certificate,
 ) -> Result<(), Refusal> {
+    let model = Replay::<M::Recorded, M> {
+        name: M::NAME,
+        initial,
+        first: M::initially(initial),
+        keys: M::keys,
+        parts: |span| M::asked(span, 0).len(),
+    };
+    let step = |state: &M, span: &Span<M::Recorded>, peers, part| {
+        let (call, ret) = M::asked(span, peers).into_iter().nth(part)?;
+        state.step(&call, ret.as_ref())
+    };
+    replay(history, &model, step, certificate)
+}
+
+/// What [`replay`] must know about a model. The functions are those of [`Object`].
+pub(super) struct Replay<O: Operation, S> {
+    pub(super) name: &'static str,
+    pub(super) initial: Option<i64>,
+    /// The initial state.
+    pub(super) first: S,
+    pub(super) keys: for<'a> fn(&'a O::Call, &mut dyn FnMut(&'a Key)),
+    /// The number of parts of a call that succeeded.
+    pub(super) parts: fn(&Span<O>) -> usize,
+}
+
+/// Verifies a certificate. `step` gets a state, a call, the number of calls on its object and a part, and returns the next state.
+pub(super) fn replay<O: Operation, S: Clone>(
+    history: &History<O>,
+    model: &Replay<O, S>,
+    mut step: impl FnMut(&S, &Span<O>, usize, usize) -> Option<S>,
+    certificate: &Certificate,
+) -> Result<(), Refusal> {
     if certificate.version != VERSION {
         return Err(Refusal::Version(certificate.version));
     }
-    if certificate.model != M::NAME || certificate.initial != initial {
+    if certificate.model != model.name || certificate.initial != model.initial {
         return Err(Refusal::Model {
             found: certificate.model.clone(),
             initial: certificate.initial,
-            expected: M::NAME,
+            expected: model.name,
         });
     }
     let spans = history.spans();
@@ -171,7 +206,7 @@ pub(crate) fn verify<M: Object>(
     // Returns the object to which all keys of a call belong, if there is one. A call without keys belongs to the keyless object.
     let object = |at: usize| {
         let (mut found, mut all) = (None, true);
-        M::keys(&spans[at].call, &mut |key| {
+        (model.keys)(&spans[at].call, &mut |key| {
             let one = owner.get(key).copied();
             all &= one.is_some() && found.is_none_or(|other| one == Some(other));
             found = one;
@@ -190,7 +225,7 @@ pub(crate) fn verify<M: Object>(
     let invoked: Vec<Index> = spans.iter().map(|span| span.invoked).collect();
     let mut placed: Vec<SmallVec<u32, 2>> = vec![SmallVec::new(); spans.len()];
     for (number, order) in certificate.objects.iter().enumerate() {
-        let mut state = M::initially(initial);
+        let mut state = model.first.clone();
         let mut latest = Index(0);
         for (index, part) in order.calls.iter().map(|call| call.parts()) {
             let found = invoked.binary_search(&index);
@@ -214,16 +249,13 @@ pub(crate) fn verify<M: Object>(
                 });
             }
             latest = latest.max(index);
-            let mut asked = M::asked(span, peers[number]).into_iter();
-            let next = asked
-                .nth(part as usize)
-                .and_then(|(call, ret)| state.step(&call, ret.as_ref()));
+            let next = step(&state, span, peers[number], part as usize);
             state = next.ok_or(Refusal::Impossible(index))?;
         }
     }
     for (at, span) in spans.iter().enumerate() {
         let ended = matches!(span.outcome, Outcome::Ok(_)) && span.completed.is_some();
-        if ended && placed[at].len() != M::asked(span, 0).len() {
+        if ended && placed[at].len() != (model.parts)(span) {
             return Err(Refusal::Missing(span.invoked));
         }
     }

@@ -191,7 +191,7 @@ fn judge<M: Object>(
 
 /// Combines the conclusions about all objects into one verdict. If several objects fail, the verdict has a single finding: the one
 /// whose proof (its `witness`) has the fewest calls.
-fn conclude<O: Codec>(history: &History<O>, judged: Vec<Judged>) -> Verdict {
+pub(super) fn conclude<O: Codec>(history: &History<O>, judged: Vec<Judged>) -> Verdict {
     let objects = judged.len() as u64;
     let mut found: Vec<Finding> = Vec::new();
     let mut gave_up: Option<(Cause, u64)> = None;

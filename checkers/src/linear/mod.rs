@@ -8,6 +8,7 @@
 //! - `zones` is for registers, if no value is written twice. It takes O(n log n).
 //! - [`distinct`] is for queues, stacks, priority queues and sets, if no value is inserted twice. It takes O(n log n).
 //! - [`search()`] is for any [`Model`].
+//! - [`own`] is for a model that the user wrote.
 //!
 //! Whenever a history passes, a [`certificate`] can prove that the history is linearizable.
 
@@ -22,6 +23,7 @@ mod linearizable_as;
 mod model;
 pub mod models;
 mod object;
+pub mod own;
 mod prepare;
 mod problem;
 mod reduce;

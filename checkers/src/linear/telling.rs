@@ -26,13 +26,18 @@ pub(super) fn told<M: Object>(
     one: &One<'_, M>,
     witness: &[usize],
 ) -> Vec<String> {
+    let places = witness.iter().map(|at| one.places[*at] as usize);
+    sentences(history, &Vec::from_iter(places))
+}
+
+/// Describes the calls at these positions of a history, in one sentence per call.
+pub(super) fn sentences<O: Codec>(history: &History<O>, witness: &[usize]) -> Vec<String> {
     let words = Words(history);
-    let line = |at: &usize| {
-        let span = one.spans[*at];
-        let place = one.places[*at] as usize;
+    let line = |&place: &usize| {
+        let span = words.span(place);
         let what = match &span.outcome {
-            Outcome::Ok(ret) => M::Recorded::describe(&span.call, ret),
-            Outcome::Fail(_) | Outcome::Info(_) => M::Recorded::describe_call(&span.call),
+            Outcome::Ok(ret) => O::describe(&span.call, ret),
+            Outcome::Fail(_) | Outcome::Info(_) => O::describe_call(&span.call),
         };
         let until = match (&span.outcome, span.end) {
             (Outcome::Ok(_), Some(end)) => format!("to {end}"),

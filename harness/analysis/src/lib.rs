@@ -12,6 +12,7 @@ pub mod headroom;
 pub mod health;
 pub mod jepsen;
 pub mod judge;
+mod limit;
 pub mod long;
 mod measures;
 mod models;

@@ -63,6 +63,11 @@ pub trait Codec: Operation {
     fn knows_every_form() -> bool {
         false
     }
+    /// Returns whether values may hold integers of more than 64 bits. Otherwise such an integer in another tool's history becomes a
+    /// string.
+    fn takes_any_integer() -> bool {
+        false
+    }
     /// Returns whether the calls of this function have a key. Some formats write the key into the value, as `[key value]`. If
     /// the calls have no key, a list of two elements is read as an ordinary value.
     fn takes_key(_f: &str) -> bool {

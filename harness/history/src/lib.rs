@@ -7,6 +7,7 @@ mod datum;
 pub mod dsl;
 pub mod edn;
 mod event;
+mod exact;
 pub mod fault;
 mod flow;
 pub mod foreign;
@@ -25,6 +26,7 @@ mod txn;
 pub use codec::{Codec, Fields};
 pub use datum::Datum;
 pub use event::{Event, Moment, NodeId, Nodes};
+pub use exact::canonical;
 pub use flow::{Flow, Listener};
 pub use history::{History, Malformed, Span};
 pub use op::{

@@ -440,12 +440,36 @@ pub fn anything<O: Codec>(
     text: Text<'_>,
     how: &Reading,
 ) -> Result<(Imported<O>, Vec<Note>), Error> {
+    text.ignore_unit();
+    whole_or_pairs(text, how)
+}
+
+/// Does the same as [`anything`], for a model that looks at the times of the calls.
+pub fn anything_with_times<O: Codec>(
+    text: Text<'_>,
+    how: &Reading,
+) -> Result<(Imported<O>, Vec<Note>), Error> {
+    if text.ops.clock().earliest.is_none() {
+        return Err(Error::Asked(format!(
+            "{}: the model needs the times of the calls, but the file has none",
+            text.path.display()
+        )));
+    }
+    whole_or_pairs(text, how)
+}
+
+fn whole_or_pairs<O: Codec>(
+    text: Text<'_>,
+    how: &Reading,
+) -> Result<(Imported<O>, Vec<Note>), Error> {
+    let initial = None;
+    let how = &Reading { initial, ..*how };
     let shape = Shape::of_head(text.path)?;
     if how.keys.is_some() || shape.keyed() != Keyed::Yes {
-        return objects(text, how);
+        return others(text, how);
     }
     if !shape.keeps_keys() {
-        return objects(text, &how.with(Fact::Keys(Keys::InField)));
+        return others(text, &how.with(Fact::Keys(Keys::InField)));
     }
     if !shape.asks_by_key() {
         return Err(Error::Asked(format!(
@@ -454,7 +478,7 @@ pub fn anything<O: Codec>(
         )));
     }
     text.guesses.borrow_mut().push(PAIRS);
-    objects(text, how)
+    others(text, how)
 }
 
 /// The guess that pairs are keys and values. A pass confirms it, since halves of values would hardly fit together.

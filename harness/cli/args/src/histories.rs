@@ -44,6 +44,9 @@ pub struct CheckArgs {
     /// Check each file as a history of its own, even if the files look like the parts of one.
     #[arg(long, help_heading = "Files")]
     pub separate: bool,
+    /// Stop checking after this time, such as 30s or 5m. A file that has no verdict by then gets 'unknown'.
+    #[arg(long, value_name = "TIME", value_parser = crate::runs::age, conflicts_with_all = ["certify", "verify", "minimal"], help_heading = "Files")]
+    pub time_limit: Option<crate::runs::Age>,
     /// Show this finding with every call of its proof.
     #[arg(
         long,

@@ -133,12 +133,12 @@ pub struct GcArgs {
     pub yes: bool,
 }
 
-/// A maximum age of runs, as given to `--since` or `--keep-failing`.
+/// A length of time, as given to `--since`, `--keep-failing` or `--time-limit`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Age(pub std::time::Duration);
 
 /// Parses an age: `30d`, `12h`, `90m`, `60s`.
-fn age(text: &str) -> Result<Age, String> {
+pub(crate) fn age(text: &str) -> Result<Age, String> {
     let units = [("d", 86_400), ("h", 3600), ("m", 60), ("s", 1)];
     let parsed = units.into_iter().find_map(|(unit, seconds)| {
         let n: u64 = text.strip_suffix(unit)?.parse().ok()?;

@@ -1,6 +1,6 @@
 //! `schism check`: checks recorded runs and history files.
 
-use std::{mem, path::Path};
+use std::{mem, path::Path, sync::LazyLock, time::Instant};
 
 use analysis::{
     Ask, DynWorkload, Judged, Reading,
@@ -197,6 +197,7 @@ pub(super) fn judge(
     let own = [
         ("--model", args.model.is_some()),
         ("--expect", args.expect.is_some()),
+        ("--time-limit", args.time_limit.is_some()),
     ];
     let own = own
         .iter()
@@ -272,7 +273,12 @@ pub(super) fn file(
         },
         budget: Budget::default(),
     };
-    let mut judged = subject.judge_file(path, &ask, &origin)?;
+    // The time limit is for all files together.
+    static BEGAN: LazyLock<Instant> = LazyLock::new(Instant::now);
+    let mut judged = match args.time_limit.and_then(|limit| BEGAN.checked_add(limit.0)) {
+        Some(deadline) => subject.judge_file_by(deadline, path, &ask, &origin)?,
+        None => subject.judge_file(path, &ask, &origin)?,
+    };
     judged.told.splice(0..0, said.into_iter().map(Into::into));
     Ok(judged)
 }

@@ -143,6 +143,7 @@ fn converted<O: Codec>(
         };
         let json = || match value {
             Datum::Nil => None,
+            value if O::takes_any_integer() => RawValue::from_string(value.to_exact_json()).ok(),
             value => Some(RawValue::from_string(value.to_json()).expect("valid JSON")),
         };
         let moment = match op.kind {

@@ -8,7 +8,7 @@ use serde::{
 };
 
 use super::{Draft, Field, Foreign, reader::Step};
-use crate::edn::Trouble;
+use crate::{Datum, edn::Trouble};
 
 /// The state that the reader keeps between two ops.
 #[derive(Clone, Copy, Default)]
@@ -61,8 +61,13 @@ impl Ops {
 /// Reads the op at the beginning of `text`. Returns the number of bytes that the op occupies, and the op. `last` is true if no
 /// more input follows `text`.
 fn object(text: &[u8], last: bool) -> Result<(usize, Foreign), Trouble> {
-    let mut ops = serde_json::Deserializer::from_slice(text).into_iter::<Written>();
+    let mut ops = serde_json::Deserializer::from_slice(text).into_iter::<Written<false>>();
     match ops.next() {
+        Some(Ok(Written(op))) if op.key.iter().chain([&op.value]).any(Datum::may_be_rounded) => {
+            let length = ops.byte_offset();
+            let again = serde_json::from_slice::<Written<true>>(&text[..length]);
+            Ok((length, again.map_or(op, |exact| exact.0)))
+        }
         Some(Ok(Written(op))) => Ok((ops.byte_offset(), op)),
         Some(Err(error)) if error.is_eof() && !last => Err(Trouble::Incomplete),
         Some(Err(error)) => {
@@ -86,27 +91,33 @@ fn offset(text: &[u8], line: usize, column: usize) -> usize {
     (start + column.saturating_sub(1)).min(text.len())
 }
 
-struct Written(Foreign);
+/// An op. `EXACT` keeps all digits of huge integers, which takes longer.
+struct Written<const EXACT: bool>(Foreign);
 
-impl<'de> Deserialize<'de> for Written {
+impl<'de, const EXACT: bool> Deserialize<'de> for Written<EXACT> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_map(Fields)
     }
 }
 
-struct Fields;
+struct Fields<const EXACT: bool>;
 
-impl<'de> Visitor<'de> for Fields {
-    type Value = Written;
+impl<'de, const EXACT: bool> Visitor<'de> for Fields<EXACT> {
+    type Value = Written<EXACT>;
 
     fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("an op")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Written, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
         let mut draft = Draft::default();
         while let Some(Name(field)) = map.next_key()? {
             match field {
+                Some(field) if EXACT => {
+                    let value =
+                        Datum::from_exact_json(map.next_value()?).map_err(A::Error::custom)?;
+                    draft.set(field, value).map_err(A::Error::custom)?;
+                }
                 Some(field) => draft
                     .set(field, map.next_value()?)
                     .map_err(A::Error::custom)?,

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use parking_lot::Mutex;
 use serde_json::value::RawValue;
 
-use crate::{Codec, Fields, Key, Operation};
+use crate::{Codec, Fields, Key, Operation, canonical};
 
 /// The largest number of different function names.
 const FUNCTIONS: usize = 10_000;
@@ -45,7 +45,8 @@ impl Codec for Anything {
     }
 
     fn encode_return(_: &AnythingCall, ret: &AnythingReturn) -> Option<String> {
-        ret.0.as_deref().map(str::to_owned)
+        // Nothing says which functions have a result, so null is one.
+        Some(ret.0.as_deref().unwrap_or("null").to_owned())
     }
 
     fn decode_call(
@@ -60,6 +61,10 @@ impl Codec for Anything {
 
     fn decode_return(_: &AnythingCall, value: Option<&RawValue>) -> Result<AnythingReturn, String> {
         normal(value).map(AnythingReturn)
+    }
+
+    fn takes_any_integer() -> bool {
+        true
     }
 
     fn key(call: &AnythingCall) -> Option<&Key> {
@@ -87,10 +92,8 @@ fn kept(f: &str) -> Result<&'static str, String> {
 }
 
 fn normal(value: Option<&RawValue>) -> Result<Option<Box<str>>, String> {
-    let value = value.map(|raw| serde_json::from_str(raw.get()));
-    let value: Option<serde_json::Value> = value.transpose().map_err(|e| e.to_string())?;
-    let value = value.filter(|value| !value.is_null());
-    Ok(value.map(|value| value.to_string().into_boxed_str()))
+    let value = value.map(canonical).transpose()?;
+    Ok(value.filter(|value| value != "null").map(Into::into))
 }
 
 #[cfg(test)]
