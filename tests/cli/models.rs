@@ -119,10 +119,10 @@ def step(state, f, value, known, returned, process, start, end):
         yield [process, start + value * 10**9]
 "#;
     let (short, long) = (("take", "1", "null"), ("take", "2", "null"));
-    let in_ns = check(&["--time-unit", "ns"]);
-    folder(rules, &[short, short]).schism(&in_ns).code(0);
+    let args = check(&[]);
+    folder(rules, &[short, short]).schism(&args).code(0);
     let shell = folder(rules, &[long, short]);
-    shell.schism(&in_ns).code(1).says("[1,3000000000]");
+    shell.schism(&args).code(1).says("[1,3000000000]");
     shell.write(
         "h.jsonl",
         "{:process 0 :type :invoke :f :take :value 1}\n{:process 0 :type :ok :f :take}\n",

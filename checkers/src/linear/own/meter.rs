@@ -72,14 +72,38 @@ impl<'a> Meter<'a> {
         if let Some(states) = self.answers.get(&(state, class)) {
             return Ok(states.clone());
         }
-        if self.questions >= self.limits.0 {
+        self.ask(state, [class].into_iter())?;
+        self.answers
+            .get(&(state, class))
+            .cloned()
+            .ok_or(Stop::Model)
+    }
+
+    /// Asks about several calls at once, so that the model need not wait between them.
+    pub(super) fn ask(
+        &mut self,
+        state: u32,
+        classes: impl Iterator<Item = u32>,
+    ) -> Result<(), Stop> {
+        let mut new: SmallVec<u32, 8> = SmallVec::new();
+        for class in classes {
+            if !self.answers.contains_key(&(state, class)) && !new.contains(&class) {
+                new.push(class);
+            }
+        }
+        if new.is_empty() {
+            return Ok(());
+        }
+        if self.questions + new.len() as u64 > self.limits.0 {
             return Err(Stop::Budget);
         }
-        self.questions += 1;
-        self.steps += QUESTION;
-        let states = self.rules.next(state, class).ok_or(Stop::Model)?;
-        let states: SmallVec<u32, 2> = states.into_iter().collect();
-        self.answers.insert((state, class), states.clone());
-        Ok(states)
+        self.questions += new.len() as u64;
+        self.steps += new.len() as u64 * QUESTION;
+        let answers = self.rules.next(state, &new).ok_or(Stop::Model)?;
+        for (class, states) in new.into_iter().zip(answers) {
+            self.answers
+                .insert((state, class), states.into_iter().collect());
+        }
+        Ok(())
     }
 }

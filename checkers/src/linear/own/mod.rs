@@ -46,8 +46,8 @@ pub trait Rules {
     fn observes(&self, f: &str) -> bool;
     /// Returns the number of a call and its result. Calls that the model cannot tell apart have the same number.
     fn class(&mut self, call: &Span<Anything>) -> u32;
-    /// Returns the different states that can follow a call, or `None` if the model has failed.
-    fn next(&mut self, state: u32, class: u32) -> Option<Vec<u32>>;
+    /// Returns, for a call of each class, the different states that can follow it. Returns `None` if the model has failed.
+    fn next(&mut self, state: u32, classes: &[u32]) -> Option<Vec<Vec<u32>>>;
     /// Returns a state as a short text.
     fn describe(&self, state: u32) -> String;
 }
@@ -162,7 +162,9 @@ pub fn verify(
     let first = rules.initial();
     let step = |states: &Vec<u32>, span: &Span<Anything>, _, part| {
         let class = rules.class(span);
-        let each = states.iter().map(|state| rules.next(*state, class));
+        let each = states
+            .iter()
+            .map(|state| rules.next(*state, &[class])?.pop());
         let mut next = each.collect::<Option<Vec<_>>>()?.concat();
         next.sort_unstable();
         next.dedup();

@@ -280,6 +280,12 @@ impl Search {
         self.work += open.len() as u64;
         let is_free = |call: u32| self.ops[call as usize].is_optional || node.free.contains(&call);
         if at == 0 {
+            // Nearly all of these questions will come, so they share one trip to the model.
+            let due = open.iter().filter(|call| !node.done.contains(call));
+            let due = due.map(|call| (self.ops[*call as usize], is_free(*call)));
+            let first = due.clone().find(|(op, _)| !op.observes);
+            let observing = due.filter(|(op, is_free)| op.observes && !is_free);
+            meter.ask(node.state, observing.chain(first).map(|(op, _)| op.class))?;
             for &call in &open {
                 let op = self.ops[call as usize];
                 if op.observes && !is_free(call) && !meter.next(node.state, op.class)?.is_empty() {

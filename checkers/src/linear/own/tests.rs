@@ -63,9 +63,11 @@ impl<F: Fn(u32, Call) -> Vec<u32>> Rules for Tested<F> {
         }) as u32
     }
 
-    fn next(&mut self, state: u32, class: u32) -> Option<Vec<u32>> {
-        self.asked.insert((state, class));
-        (self.asked.len() <= self.lasts).then(|| (self.step)(state, self.classes[class as usize]))
+    fn next(&mut self, state: u32, classes: &[u32]) -> Option<Vec<Vec<u32>>> {
+        self.asked
+            .extend(classes.iter().map(|class| (state, *class)));
+        let step = |class: &u32| (self.step)(state, self.classes[*class as usize]);
+        (self.asked.len() <= self.lasts).then(|| classes.iter().map(step).collect())
     }
 
     fn describe(&self, state: u32) -> String {
@@ -284,7 +286,7 @@ fn calls_of_unknown_outcome_cost_few_questions() {
     let mut model = tested(seat);
     let verdict = check(&additions(1000), &mut model, Budget::default());
     assert_eq!(verdict.unwrap().word(), "pass");
-    assert!(model.asked.len() < 1100, "{}", model.asked.len());
+    assert!(model.asked.len() < 1200, "{}", model.asked.len());
 }
 
 #[test]

@@ -119,11 +119,10 @@ impl Process {
         })
     }
 
-    /// Sends a line, and returns the next line of the output.
-    pub(super) fn ask(&mut self, question: &str) -> Result<Vec<u8>, Silence> {
+    /// Sends some whole lines, or none, and returns the next line of the output.
+    pub(super) fn ask(&mut self, lines: &str) -> Result<Vec<u8>, Silence> {
         let deadline = Instant::now() + PATIENCE;
-        let line = format!("{question}\n");
-        let (mut unsent, mut searched) = (line.as_bytes(), 0);
+        let (mut unsent, mut searched) = (lines.as_bytes(), 0);
         loop {
             if !unsent.is_empty() {
                 match self.input.write(unsent) {

@@ -27,6 +27,9 @@ const STATES: usize = 1 << 30;
 /// The number of characters of a question, an answer or a state that a message quotes.
 const QUOTED: usize = 300;
 
+/// The length of a state up to which several questions about it are sent without waiting for the answers.
+const SHORT: usize = 4096;
+
 /// A field that a call has only if the model asks for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -104,17 +107,18 @@ impl Program {
             observes: Vec::new(),
         };
         let begin = initial.map_or_else(|| json!({}), |value| json!({ "initial": value }));
-        (program.initial, program.declared) =
-            program.ask(&json!({ "begin": begin }).to_string())?;
+        let begin = format!("{}\n", json!({ "begin": begin }));
+        (program.initial, program.declared) = program.ask(&begin, &begin)?;
         match program.initial.is_empty() {
             true => Err("it returned no initial state".to_owned()),
             false => Ok(program),
         }
     }
 
-    fn ask(&mut self, question: &str) -> Result<(Vec<u32>, Declared), String> {
-        let quoted = || inert(question, QUOTED);
-        let answer = self.process.ask(question);
+    /// Sends the `unsent` lines, and reads the answer to the oldest question.
+    fn ask(&mut self, unsent: &str, question: &str) -> Result<(Vec<u32>, Declared), String> {
+        let quoted = || inert(question.trim_end(), QUOTED);
+        let answer = self.process.ask(unsent);
         let answer = answer.map_err(|why| format!("{why} {}", quoted()))?;
         let invalid = |why: String| {
             let answer = inert(String::from_utf8_lossy(&answer).trim_end(), QUOTED);
@@ -145,21 +149,31 @@ impl Program {
         Ok((states, Declared { observes, needs }))
     }
 
-    fn step(&mut self, state: u32, class: u32) -> Result<Vec<u32>, String> {
-        let (before, call) = (
-            &self.states.all[state as usize],
-            &self.calls.all[class as usize],
-        );
-        let question = [r#"{"state":"#, before, r#","call":"#, call, "}"].concat();
-        let (states, _) = self.ask(&question)?;
-        match states.iter().find(|next| **next != state) {
-            Some(next) if self.observes[class as usize] => Err(format!(
-                "a function in `observes` must not change the state, but the answer to {} has the state {}",
-                inert(&question, QUOTED),
-                self.describe(*next),
-            )),
-            _ => Ok(states),
+    fn step(&mut self, state: u32, classes: &[u32]) -> Result<Vec<Vec<u32>>, String> {
+        let before = Rc::clone(&self.states.all[state as usize]);
+        let mut answers = Vec::with_capacity(classes.len());
+        let at_once = if before.len() <= SHORT { 16 } else { 1 };
+        for classes in classes.chunks(at_once) {
+            let mut lines = String::new();
+            for class in classes {
+                let call: &str = &self.calls.all[*class as usize];
+                lines.extend([r#"{"state":"#, &before, r#","call":"#, call, "}\n"]);
+            }
+            let mut unsent = lines.as_str();
+            for (class, question) in classes.iter().zip(lines.lines()) {
+                let (states, _) = self.ask(std::mem::take(&mut unsent), question)?;
+                let changed = states.iter().find(|next| **next != state);
+                if let Some(next) = changed.filter(|_| self.observes[*class as usize]) {
+                    return Err(format!(
+                        "a function in `observes` must not change the state, but the answer to {} has the state {}",
+                        inert(question, QUOTED),
+                        self.describe(*next),
+                    ));
+                }
+                answers.push(states);
+            }
         }
+        Ok(answers)
     }
 }
 
@@ -202,11 +216,11 @@ impl Rules for Program {
         class
     }
 
-    fn next(&mut self, state: u32, class: u32) -> Option<Vec<u32>> {
+    fn next(&mut self, state: u32, classes: &[u32]) -> Option<Vec<Vec<u32>>> {
         if self.failure.is_some() {
             return None;
         }
-        self.step(state, class)
+        self.step(state, classes)
             .map_err(|why| self.failure = Some(why))
             .ok()
     }

@@ -14,6 +14,8 @@ const DATES: std::ops::Range<i64> = BILLION..4_100_000_000;
 const SHORTEST: i64 = 50_000;
 /// A usual call does not last more nanoseconds than this.
 const LONGEST: i64 = 100 * BILLION;
+/// The calls that succeed do not last more nanoseconds than this on average.
+const LONGEST_MEAN: i64 = 10 * BILLION;
 
 /// A unit of time.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -82,6 +84,7 @@ impl Clock {
     pub(super) fn of(ops: impl Iterator<Item = Foreign>) -> Self {
         let (mut began, mut lengths) = (BTreeMap::new(), Vec::new());
         let (mut earliest, mut has_fractions) = (None::<i64>, false);
+        let (mut succeeded, mut their_time) = (0i64, 0i64);
         for op in ops {
             let Some(time) = op.time.filter(|time| *time >= 0) else {
                 continue;
@@ -92,6 +95,10 @@ impl Clock {
                 && op.kind != Kind::Invoke
             {
                 lengths.push(time.saturating_sub(before));
+                if op.kind == Kind::Ok {
+                    succeeded += 1;
+                    their_time = their_time.saturating_add(time.saturating_sub(before));
+                }
             }
         }
         let Some(first) = earliest else {
@@ -107,7 +114,12 @@ impl Clock {
             Some(Microseconds) if usual >= SHORTEST => (Microseconds, vec![Nanoseconds]),
             Some(unit) => (unit, Vec::new()),
             None if has_fractions && fits(&Seconds) => (Seconds, vec![Milliseconds]),
-            None if usual < SHORTEST => (Nanoseconds, vec![Milliseconds, Microseconds]),
+            None if usual < SHORTEST => {
+                let mean = their_time / succeeded.max(1);
+                let mut others = vec![Milliseconds, Microseconds];
+                others.retain(|unit| mean.saturating_mul(unit.nanos()) <= LONGEST_MEAN);
+                (Nanoseconds, others)
+            }
             None => (Nanoseconds, Vec::new()),
         };
         Self {
