@@ -7,7 +7,7 @@
 //! Two more conditions make a proof useful. Its calls alone have no legal order either, so a file with only them fails too. And they also
 //! contradict each other in the latest state that allows the last call. So the proof of a stale read includes the write that it missed.
 
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeSet};
 
 use super::{
     meter::Meter,
@@ -44,6 +44,8 @@ struct Prover<'a, 'm> {
     last: usize,
     /// A state that allows that call.
     allowing: Option<u32>,
+    /// The calls that probably changed the state. They make the clearest proofs.
+    changes: BTreeSet<usize>,
     is_decided: bool,
 }
 
@@ -68,6 +70,7 @@ pub(super) fn prove(
         left,
         last,
         allowing,
+        changes: search.changes(),
         is_decided: true,
     };
     let all: Vec<usize> = (0..ops.len())
@@ -96,7 +99,11 @@ impl Prover<'_, '_> {
         let mut others: Vec<usize> = others.take(PAIRED).collect();
         others.sort_by_key(|at| {
             let op = ops[*at];
-            (op.observes, op.end > ops[last].start, Reverse(op.end))
+            (
+                !self.changes.contains(at),
+                op.end > ops[last].start,
+                Reverse(op.end),
+            )
         });
         let pairs = others
             .into_iter()

@@ -1,7 +1,7 @@
 //! Searches for a legal order of calls, and asks the model as little as it can. The search is sound and complete, unless the
 //! [`Meter`] stops it.
 //!
-//! Like [the search of the built-in models](super::super::search), it decides which open calls took effect only when a call returns
+//! Like the search of the built-in models, it decides which open calls took effect only when a call returns
 //! (Lowe 2017). But that search keeps all configurations, and this one follows one until it is stuck. A *node* is a configuration:
 //! the return that comes next, one state of the model, and the calls that were used. An open call is *done* if it changed the state,
 //! and *free* if it could have taken effect without a change. A free call may return, and may also still be done.
@@ -227,6 +227,19 @@ impl Search {
     /// Returns the position in the caller's list of the first call whose return no order explains. There must be no legal order.
     pub(super) fn stuck(&self) -> usize {
         self.places[self.ordered()] as usize
+    }
+
+    /// Returns the calls that changed the state in the likeliest order that leads to that call.
+    pub(super) fn changes(&self) -> BTreeSet<usize> {
+        let furthest = self
+            .nodes
+            .iter()
+            .min_by_key(|node| (Reverse(node.returned), node.cost));
+        let parent = |node: &Node| self.nodes.get(node.parent as usize);
+        std::iter::successors(furthest, |node| parent(node))
+            .filter(|node| parent(node).is_some_and(|before| before.state != node.state))
+            .map(|node| self.places[node.call as usize] as usize)
+            .collect()
     }
 
     /// Returns the states that contradict that call, the likeliest first.
