@@ -1,9 +1,10 @@
 //! A model that the user wrote, as a checker of linearizability. The model is a program; `program` describes what it is asked.
 
-mod process;
+pub(crate) mod process;
 mod program;
 
 use std::{
+    collections::BTreeSet,
     path::{Path, PathBuf},
     sync::{
         Arc,
@@ -57,9 +58,9 @@ impl OwnModel {
         })
     }
 
-    /// Returns whether the model says that this function never changes the state.
-    pub fn observes(&self, f: &str) -> bool {
-        self.declared.observes.contains(f)
+    /// Returns the functions that never change the state, as the model says.
+    pub fn observing(&self) -> &BTreeSet<String> {
+        &self.declared.observes
     }
 
     /// Returns the checker of linearizability. If the program fails, its verdict is `unknown`.

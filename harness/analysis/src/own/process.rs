@@ -70,6 +70,11 @@ pub(super) struct Process {
 
 impl Process {
     pub(super) fn start(path: &Path) -> Result<Self, String> {
+        Self::guarded(Self::command(path)?).map_err(|e| format!("cannot start the program: {e}"))
+    }
+
+    /// Returns the command that runs the program in this file.
+    pub(super) fn command(path: &Path) -> Result<Command, String> {
         let file = path.metadata().map_err(|e| e.to_string())?;
         // Use the full path. A name without a slash would be looked up in PATH.
         let place = path.canonicalize().map_err(|e| e.to_string())?;
@@ -83,7 +88,7 @@ impl Process {
             }
             _ => return Err("the file is not executable; run chmod +x".to_owned()),
         };
-        Self::guarded(command).map_err(|e| format!("cannot start the program: {e}"))
+        Ok(command)
     }
 
     fn guarded(mut command: Command) -> io::Result<Self> {
