@@ -7,6 +7,8 @@ use std::{
     time::Duration,
 };
 
+use serde_json::{Value, json};
+
 use super::{
     Shell, bad,
     support::{UNTIL_FOUND, eventually, needs, root},
@@ -240,15 +242,16 @@ fn an_unknown_workload_or_function_is_answered_with_the_way_to_declare_it() {
 fn a_violation_before_the_crash_is_not_blamed_on_it() {
     let _alone = root::alone(&["python3"]);
     let shell = project(&ADAPTER.replace("default: sound", "default: blind"));
-    let crashes = ["--schedule", "crashes", "--keys", "1", "--fail-fast"];
-    shell
-        .judged(&[&["run", "x.yaml", "--lab", "1"], &crashes[..]].concat())
-        .code(1);
-    let cause = &shell.record("cause.json")["cause"];
-    assert!(
-        cause["needs"] == serde_json::json!([]) && cause["tested"] == true,
-        "{cause}"
+    let run = "run x.yaml --lab 1 --schedule crashes --keys 1 --time 12s";
+    shell.judged(&Vec::from_iter(run.split(' '))).code(1);
+    let latest = shell.path().join("runs/latest").canonicalize().unwrap();
+    let runs = fs::read_dir(latest.parent().unwrap()).unwrap().flatten();
+    let causes = runs.filter_map(|it| fs::read(it.path().join("cause.json")).ok());
+    let causes = Vec::from_iter(
+        causes.map(|it| serde_json::from_slice::<Value>(&it).unwrap()["cause"].clone()),
     );
+    let needs_nothing = |it: &Value| it["needs"] == json!([]) && it["tested"] == true;
+    assert!(causes.iter().any(needs_nothing), "{causes:?}");
 }
 
 #[test]

@@ -38,7 +38,7 @@ def make(f: str, key: int, value: object) -> dict[str, Any]:
 
 for call in map(json.loads, sys.stdin):
     if call["f"] == "next":
-        reply = {"ok": choose(call["value"])}
+        reply: dict[str, Any] = {"ok": choose(call["value"])}
     elif call["f"] in ("book", "cancel", "look"):
         reply = make(call["f"], call["key"], call.get("value"))
     else:
