@@ -174,5 +174,8 @@ pub(crate) fn redis_with_replicas() {
     let shell = Shell::new();
     let config = "target: redis\ncluster: { lab: 3 }";
     run(&shell, config, ("leader", 10), "--workload set").code(1);
-    assert_gave_up(&shell, &format!("{SERVES} {SERVES} consistency consistency"));
+    assert_gave_up(
+        &shell,
+        &format!("{SERVES} {SERVES} consistency consistency"),
+    );
 }

@@ -34,7 +34,12 @@ fn a_checker_of_transfers_finds_the_lost_updates_of_read_committed() {
     let _alone = root::alone(&["psql", "python3"]);
     let flags = "--lab 1 --time 10s --rate 100/s --concurrency 6";
     let kill = "{at: 5s, inject: kill@n1, for: 1s}";
-    let found = codes("transfer.yaml", flags, kill, "target.isolation=read committed");
+    let found = codes(
+        "transfer.yaml",
+        flags,
+        kill,
+        "target.isolation=read committed",
+    );
     assert!(found.contains(&"own/wrong-total".into()), "{found:?}");
 }
 

@@ -132,6 +132,7 @@ fn verdicts_proofs_and_certificates_agree_with_trying_every_order() {
             key: None,
             f: FUNCTIONS.choose(rng).unwrap(),
             value: None,
+            role: Default::default(),
         };
         let history = play::<Anything, _>(&mut rng, size, ask, |rng, call| {
             let (mut ret, next) = *moves(state, call.f).choose(rng).unwrap();
@@ -258,6 +259,7 @@ fn additions(calls: u32) -> History<Anything> {
             key: None,
             f,
             value: Some(value.to_string().into()),
+            role: Default::default(),
         };
         let outcome = match n % 20 {
             0 => Outcome::Info(history::Reason::new("timeout")),

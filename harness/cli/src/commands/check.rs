@@ -18,7 +18,9 @@ use serde::Serialize;
 use serde_json::Value;
 use store::publish::{baseline, rejudge, rejudge::no_finding};
 
-use crate::commands::{certificate, folder, folder::Checked, minimal, own_checker, several, several::parts};
+use crate::commands::{
+    certificate, folder, folder::Checked, minimal, own_checker, several, several::parts,
+};
 
 /// Checks the given runs and files.
 pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failure> {
