@@ -49,6 +49,25 @@ def step(holder, f, value, known, returned):
 
 #[test]
 #[ignore = "needs python3"]
+fn a_record_gives_a_model_all_digits_of_an_integer() {
+    let shell = folder(SEAT, &[]);
+    let big = "36893488147419103233";
+    let forms = [
+        format!("op,value,result,start,end\nbook,{big},true,1,2\nlook,,READ,3,4\n"),
+        format!(
+            r#"[{{"op":"book","value":{big},"result":true,"start":1,"end":2}},{{"op":"look","result":READ,"start":3,"end":4}}]"#
+        ),
+    ];
+    for form in forms {
+        for (read, code) in [(big, 0), ("36893488147419103234", 1)] {
+            shell.write("h.jsonl", &form.replace("READ", read));
+            shell.schism(&check(&[])).code(code);
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs python3"]
 fn a_proof_has_two_calls_and_shows_null_and_the_state() {
     let round = [
         ("book", "1", "true"),

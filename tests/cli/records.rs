@@ -64,6 +64,16 @@ fn calls_whose_times_tie_are_concurrent() {
 }
 
 #[test]
+fn a_point_that_may_separate_thousands_is_refused() {
+    check(&table("0,set,x,2,980,990,ok; 1,get,x,1,1.310,1.320,ok"), "").code(2);
+    check(
+        &table("0,set,x,2,30.125,30.5,ok; 1,get,x,1,31.310,32,ok"),
+        "",
+    )
+    .code(1);
+}
+
+#[test]
 fn only_a_call_that_is_said_to_have_had_no_effect_has_failed() {
     let seen_after = |end: &str| {
         table(&format!(

@@ -63,7 +63,7 @@ pub(super) fn rows(text: &[u8]) -> Result<Vec<Row>, ForeignError> {
         })?;
         for record in records(value, rows.is_empty()) {
             let place = lines.of(record);
-            let fields = match serde_json::from_str(record.get()) {
+            let fields = match Datum::from_exact_json(record) {
                 Ok(Datum::Map(entries)) => fields(entries),
                 Ok(_) => return Err(wrong("a record must be an object".to_owned()).at(place)),
                 Err(error) => return Err(wrong(reason(&error)).at(place)),

@@ -86,7 +86,8 @@ impl Header {
         let text = &text[self.offset..];
         let mut table = reader(text, self.separator);
         let (mut names, mut rows) = (Vec::<Arc<str>>::new(), Vec::new());
-        let mut cells = StringRecord::new();
+        let (mut cells, mut times, mut points) =
+            (StringRecord::new(), Vec::new(), Points::default());
         loop {
             // The reader stands before the rest of the last line break, and before empty lines.
             let before = table.position();
@@ -100,13 +101,16 @@ impl Header {
             let refusal = |reason: String| Err(wrong(reason).at(place));
             match table.read_record(&mut cells) {
                 Ok(true) => {}
-                Ok(false) => return Ok(rows),
+                Ok(false) => return points.require_one_meaning().map(|()| rows),
                 Err(_) => {
                     return refusal("this line is not in UTF-8; save the file as UTF-8".into());
                 }
             }
             if names.is_empty() {
                 names = cells.iter().map(Arc::from).collect();
+                let columns = Columns::of(&names);
+                let roles = [Role::Start, Role::End].map(|it| columns.name(it));
+                times.extend((0..names.len()).filter(|at| roles.contains(&Some(&names[*at]))));
                 let mut seen = BTreeSet::new();
                 if let Some(name) = cells.iter().find(|it| !it.is_empty() && !seen.insert(*it)) {
                     return refusal(format!("two columns are named {name:?}"));
@@ -127,6 +131,7 @@ impl Header {
                     cells.len()
                 ));
             }
+            times.iter().for_each(|at| points.add(&cells[*at], place));
             let fields = names
                 .iter()
                 .zip(&cells)
@@ -136,6 +141,40 @@ impl Header {
                 .collect();
             rows.push(Row { place, fields });
         }
+    }
+}
+
+/// What the times of a table show about the meaning of their points. Among times such as `990`, one such as `1.310` may be 1310.
+#[derive(Default)]
+struct Points {
+    /// The first time whose point may separate thousands.
+    grouped: Option<(String, Place)>,
+    /// Whether a time has up to three digits, and no point.
+    has_short: bool,
+    /// Whether a time is written in any other way.
+    has_other: bool,
+}
+
+impl Points {
+    fn add(&mut self, time: &str, place: Place) {
+        let is_short = |it: &str| it.len() <= 3 && it.bytes().all(|b| b.is_ascii_digit());
+        match time.split_once('.') {
+            None if is_short(time) => self.has_short |= !matches!(time, "" | "0"),
+            Some((whole, part)) if whole != "0" && is_short(whole) && part.len() == 3 => {
+                self.grouped.get_or_insert_with(|| (time.to_owned(), place));
+            }
+            _ => self.has_other |= time != "-1",
+        }
+    }
+
+    fn require_one_meaning(self) -> Result<(), ForeignError> {
+        let Some((time, place)) = self.grouped.filter(|_| self.has_short && !self.has_other) else {
+            return Ok(());
+        };
+        let why = format!(
+            "the point in {time:?} may separate thousands or begin a fraction; save the times without separators, or all with the same number of decimals"
+        );
+        Err(wrong(why).at(place))
     }
 }
 
@@ -151,7 +190,7 @@ fn cell(text: &str) -> Datum {
     if !text.starts_with(|it: char| it.is_ascii_digit() || "-[{".contains(it)) {
         return Datum::text(text);
     }
-    match serde_json::from_str(text) {
+    match serde_json::from_str(text).and_then(Datum::from_exact_json) {
         Ok(Datum::Float(x)) if format!("{x:?}") != text => Datum::text(text),
         Ok(value) => whole(value),
         Err(_) => Datum::text(text),
