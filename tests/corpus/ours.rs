@@ -222,7 +222,7 @@ fn each_workload_has_a_good_history_and_a_bad_one() {
     }
     let asked = Shell::new().schism(&["export", "h.jsonl", "--workload", "?"]);
     let list = asked.err.split("workloads:\n").nth(1).expect("a list");
-    for line in list.lines() {
+    for line in list.lines().take_while(|it| it.starts_with(' ')) {
         let name = line.split_whitespace().next().expect("a name");
         let words = words
             .get(name)
