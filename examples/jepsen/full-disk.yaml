@@ -11,7 +11,7 @@ launch:
     sh -c 'until redis-server --bind {address} --protected-mode no --dir /mnt --appendonly yes --appendfsync always --save ""; do
     {% if options.supervisor == "deletes" %} rm -r /mnt/appendonlydir; {% endif %} sleep 0.2; done'
 chores:
-  fill:
+  full-disk:
     run: cat /dev/zero >/mnt/filler || true
     undo: rm -f /mnt/filler
     look: test "$(stat -f -c %a /mnt)" -lt 10 && echo full || echo free

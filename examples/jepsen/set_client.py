@@ -13,4 +13,4 @@ def answer(hello: Message, call: Message) -> Message:
     return {"ok": None if call["f"] == "add" else [int(it) for it in said]}
 
 
-serve("set-full", answer)
+serve("set-full", ["add", "read"], answer)

@@ -29,4 +29,4 @@ def answer(hello: Message, call: Message) -> Message:
     return {"fail" if ended.stderr.strip().endswith(("40001", "40P01")) else "info": ended.stderr.strip()}
 
 
-serve("payments", answer)
+serve("payments", list(SQL), answer)

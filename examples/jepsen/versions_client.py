@@ -28,4 +28,4 @@ def answer(hello: Message, call: Message) -> Message:
     return {"ok": [int(found[0]["version"]), int(b64decode(found[0]["value"]))] if found else [0, None]}
 
 
-serve("versions", answer)
+serve("versions", ["read", "write", "cas"], answer)

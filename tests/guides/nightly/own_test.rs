@@ -48,7 +48,7 @@ fn a_checker_of_transfers_finds_the_lost_updates_of_read_committed() {
 fn a_fault_that_fills_the_disk_finds_a_supervisor_that_deletes_data() {
     let _alone = root::alone(&["redis-server", "redis-cli", "python3"]);
     let flags = "--lab 1 --workload set --time 10s --rate 100/s --concurrency 4";
-    let fill = "{at: 2s, inject: {maintenance: {chore: fill, at: n1}}, for: 6s}";
+    let fill = "{at: 2s, inject: {maintenance: {chore: full-disk, at: n1}}, for: 6s}";
     let found = codes("full-disk.yaml", flags, fill, "target.supervisor=deletes");
     assert!(found.contains(&"lost-element".into()), "{found:?}");
 }
