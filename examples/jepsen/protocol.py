@@ -3,6 +3,8 @@
 import json
 import sys
 from collections.abc import Callable
+from http.client import HTTPException
+from subprocess import CalledProcessError
 from typing import Any
 
 type Message = dict[str, Any]
@@ -15,6 +17,6 @@ def serve(workload: str, functions: list[str], answer: Callable[[Message, Messag
     for call in map(json.loads, sys.stdin):
         try:
             said = answer(hello, call) if call["f"] in functions else {"fail": "unsupported"}
-        except Exception as error:
+        except (OSError, ValueError, HTTPException, CalledProcessError) as error:
             said = {"info": str(error)}
         print(json.dumps({"id": call["id"], **said}), flush=True)

@@ -3,6 +3,7 @@
 import json
 import sys
 from collections import Counter
+from pathlib import Path
 
 acknowledged: Counter[int] = Counter()
 possible: Counter[int] = Counter()
@@ -13,7 +14,7 @@ def report(code: str, says: str, read: dict) -> None:
     print(json.dumps({"code": code, "says": says, "calls": [read["index"]]}))
 
 
-for event in map(json.loads, open(sys.argv[1])):
+for event in map(json.loads, Path(sys.argv[1]).read_text().splitlines()):
     bank, outcome = event["key"], event["type"]
     if event["f"] == "transfer":
         acknowledged[bank] += outcome == "ok"

@@ -22,7 +22,7 @@ SQL = {
 def answer(hello: Message, call: Message) -> Message:
     variables = {"ON_ERROR_STOP": 1, "VERBOSITY": "sqlstate", "bank": call["key"], **hello["options"], **(call.get("value") or {})}
     psql = ["psql", "-XAtq", f"postgres://postgres@{hello['addr']}", *(f"-v{name}={it}" for name, it in variables.items())]
-    ended = subprocess.run(psql, input=SQL[call["f"]], capture_output=True, text=True)
+    ended = subprocess.run(psql, input=SQL[call["f"]], capture_output=True, text=True, check=False)
     if ended.returncode == 0:
         return {"ok": json.loads(ended.stdout or "null")}
     # A transaction that lost a conflict or a deadlock is rolled back.
