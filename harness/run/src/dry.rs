@@ -13,7 +13,8 @@ use kit::Service;
 use nemesis::{Faults, Refusal, preflight, story::Story};
 use nodes::{
     cluster::{
-        access::{Logins, name_of},
+        access::name_of,
+        logins::Logins,
         namespaces::Space,
         runtime::{RunningSystem, Runtime},
     },

@@ -54,7 +54,7 @@ use std::{
 };
 
 use exit::{Exit, Failure};
-use nodes::cluster::access;
+use nodes::cluster::logins;
 use output::{
     events::{RunEvent, RunVerdict},
     terminal::Terminal,
@@ -137,7 +137,7 @@ pub fn execute(mut request: RunRequest, terminal: &Terminal) -> Result<FinishedR
         request.on_unknown,
     );
     ci.hide(
-        &access::secrets(&request.config.cluster.ssh, &request.config.target.login),
+        &logins::secrets(&request.config.cluster.ssh, &request.config.target.login),
         terminal,
     );
     ci.fold("schism run", terminal);

@@ -4,6 +4,7 @@ pub mod access;
 pub mod deployed;
 mod known_hosts;
 pub mod lease;
+pub mod logins;
 pub mod namespaces;
 pub mod needs;
 pub mod ownership;

@@ -13,7 +13,7 @@ use runner::store::{RunDir, RunState, Store};
 use serde::{Deserialize, Serialize};
 use serde_yaml::Mapping;
 
-use crate::cluster::access;
+use crate::cluster::logins;
 
 /// The file in a run's directory that says what data the run stores on servers.
 const FILE: &str = "space.json";
@@ -211,7 +211,7 @@ fn login(config: &LoginConfig, at: &[At]) -> Result<Login, Failure> {
     };
     Ok(Login {
         user: config.user.clone(),
-        password: access::secret(&config.password)?.or(config.found.clone()),
+        password: logins::secret(&config.password)?.or(config.found.clone()),
         tls: match config.tls {
             Some(TlsChoice::Off) => Tls::Off,
             Some(TlsChoice::Unverified) => Tls::Unverified,
