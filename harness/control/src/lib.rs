@@ -16,6 +16,7 @@ mod health;
 pub mod interrupt;
 mod layout;
 mod local;
+mod mark;
 mod node;
 mod parcel;
 mod quote;

@@ -11,7 +11,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::{Command, Error, Guarded, Node, Output, Remote, interrupt, remote::OUTPUT_LIMIT, sudo};
+use crate::{
+    Command, Error, Guarded, Node, Output, Remote, interrupt, mark, remote::OUTPUT_LIMIT, sudo,
+};
 
 /// The longest pause between two checks of a running command.
 const LOOK: Duration = Duration::from_millis(5);
@@ -83,7 +85,7 @@ impl Remote for Local {
         let command = &*command.concealed();
         let sudo = command.root && !rustix::process::geteuid().is_root();
         let (words, prefix) = match sudo {
-            true => sudo::wrap(command.under_timer(), None),
+            true => sudo::wrap(command.under_timer(), sudo::Proof::Ticket),
             false => (command.argv.clone(), String::new()),
         };
         let (program, words) = words.split_first().unwrap_or((&NOTHING, &[]));
@@ -119,17 +121,19 @@ impl Remote for Local {
                     "the command ended, but a process that it started keeps the output open",
                 ))),
             };
-        let mut output = Output {
+        let output = Output {
             status: status
                 .code()
                 .unwrap_or_else(|| 128 + status.signal().unwrap_or_default()),
             stdout: take(out)?,
             stderr: take(err)?,
         };
-        if sudo {
-            sudo::admitted(&mut output.stderr, &self.node.name, "yourself")?;
+        match sudo {
+            true => {
+                mark::after(output).map_err(|it| sudo::refusal(&self.node.name, "yourself", &it))
+            }
+            false => Ok(output),
         }
-        Ok(output)
     }
 
     fn upload(&self, contents: &[u8], to: &str, mode: u32) -> Result<(), Error> {

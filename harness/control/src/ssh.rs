@@ -40,11 +40,11 @@ mod broken;
     expect(dead_code, reason = "sessions read these settings")
 )]
 mod endpoint;
+mod exec;
 #[cfg(feature = "ssh")]
 mod host_key;
 #[cfg(feature = "ssh")]
 mod login;
-mod long_line;
 mod pool;
 #[cfg(feature = "ssh")]
 mod proxy;
@@ -53,16 +53,13 @@ mod session;
 #[cfg(not(feature = "ssh"))]
 #[path = "ssh/no_session.rs"]
 mod session;
+mod shell;
 mod slack;
 #[cfg(feature = "ssh")]
 mod socket;
 mod turn;
 
-use std::{
-    path::Path,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{path::Path, sync::Arc, time::Duration};
 
 use broken::Broken;
 pub use endpoint::{Auth, Endpoint, HostKeys, Password};
@@ -70,7 +67,7 @@ use pool::{Pool, log_in};
 use session::Session;
 use slack::Slack;
 
-use crate::{Command, Error, Node, Output, Parcel, Remote, RemoteExt, sudo};
+use crate::{Command, Error, Node, Output, Parcel, Remote, RemoteExt};
 
 /// The slowest rate at which a file may travel, in bytes per second.
 const SLOWEST: u64 = 32 << 10;
@@ -84,6 +81,7 @@ fn time_for(bytes: u64) -> Duration {
 pub struct Ssh {
     pool: Arc<Pool>,
     slack: Arc<Slack>,
+    sudo: Arc<exec::KnownSudo>,
 }
 
 impl std::fmt::Debug for Ssh {
@@ -107,9 +105,11 @@ impl Ssh {
                 measured
             }
         };
+        shell::check(&first, &endpoint)?;
         Ok(Self {
             pool: Pool::new(endpoint, first),
             slack: Arc::new(slack),
+            sudo: Arc::default(),
         })
     }
 
@@ -137,32 +137,6 @@ impl Ssh {
         result.map_err(Broken::into_error)
     }
 
-    /// Runs a command whose input goes on with these bytes.
-    fn feed(&self, command: &Command, bytes: &[u8]) -> Result<Output, Error> {
-        let command = &command.clone().deadline(command.deadline + self.slack());
-        let sent = command.concealed();
-        let (endpoint, timed) = (&self.pool.endpoint, sent.under_timer());
-        let password = endpoint.sudo_password.as_ref().map(Password::reveal);
-        let (words, prefix) = match self.needs_sudo(command) {
-            true => sudo::wrap(timed, password),
-            false => (timed, String::new()),
-        };
-        let line = crate::quote(&words).map_err(|e| self.io("sending a command", e))?;
-        let input = prefix + sent.stdin.as_deref().unwrap_or_default();
-        let (line, input) = long_line::shortened(line, input);
-        let input = [input.as_bytes(), bytes].concat();
-        let exec = |session: &Session| {
-            let began = Instant::now();
-            let output = session.exec((&line, &input), command, endpoint.patience);
-            output.inspect(|_| self.slack.note(began.elapsed()))
-        };
-        let mut output = self.with(exec, command.idempotent)?;
-        if self.needs_sudo(command) {
-            sudo::admitted(&mut output.stderr, &endpoint.node.name, &endpoint.user)?;
-        }
-        Ok(output)
-    }
-
     /// Writes a file of `size` bytes, which the command `unpack` makes of `sent`. It is written as root, so it can be anywhere.
     fn send(
         &self,
@@ -180,10 +154,6 @@ impl Ssh {
             .idempotent()
             .deadline(time + Duration::from_secs(30));
         self.succeeded(&put, self.feed(&put, sent)?).map(drop)
-    }
-
-    fn needs_sudo(&self, command: &Command) -> bool {
-        command.root && self.pool.endpoint.user != "root"
     }
 
     fn io(&self, what: impl Into<String>, reason: impl ToString) -> Error {
@@ -235,6 +205,7 @@ impl Remote for Ssh {
         Some(Arc::new(Self {
             pool: Pool::new(endpoint, first),
             slack: Arc::clone(&self.slack),
+            sudo: Arc::clone(&self.sudo),
         }))
     }
 
