@@ -121,7 +121,8 @@ impl Ssh {
             "/dev/null",
         ];
         let mut outer = self.line(&words, input)?;
-        outer.text += " 3<&0 4>&1 5>&2 </dev/null >/dev/null";
+        // An input that never ends. At the end of its input, script(1) would wait two seconds for the command to read it.
+        outer.text += " 3<&0 4>&1 5>&2 </dev/ptmx >/dev/null";
         Ok(outer)
     }
 
