@@ -16,7 +16,7 @@ mod others;
 mod records;
 mod safe_defaults;
 mod secrets;
-mod ssh_config;
+mod ssh;
 mod stores;
 mod urls;
 use support::Shell;

@@ -217,7 +217,7 @@ pub enum TlsChoice {
 pub struct ClusterConfig {
     /// Number of nodes of a local cluster for this run, or the name of an existing lab.
     pub lab: Option<LabChoice>,
-    /// List of hosts, each as `[NAME=][USER@]HOST[:PORT]`.
+    /// List of hosts, each as `[NAME=][USER@]HOST[:PORT]`, or as a map that may also have its own `key`, `passphrase`, `password` and `sudo_password`.
     #[serde(deserialize_with = "listed::listed")]
     pub nodes: Vec<NodeSpec>,
     /// List of the names of the Docker containers to use as nodes.
@@ -310,7 +310,7 @@ pub struct SshConfig {
     pub passphrase: Option<Secret>,
     /// Password for logging in, as `${env:NAME}` or `${file:PATH}`.
     pub password: Option<Secret>,
-    /// Password for sudo, as `${env:NAME}` or `${file:PATH}`.
+    /// Password for sudo, as `${env:NAME}` or `${file:PATH}`; default: that for logging in.
     pub sudo_password: Option<Secret>,
     /// File of trusted host keys.
     pub known_hosts: Option<PathBuf>,

@@ -1,11 +1,13 @@
 //! Parses nodes as users write them: hosts as `[NAME=][USER@]HOST[:PORT]`, and pods as `NAMESPACE/SELECTOR`.
 
-use std::{fmt, str::FromStr};
+use std::{fmt, path::PathBuf, str::FromStr};
 
 use serde::{Deserialize, Deserializer, Serialize, de};
 
+use crate::Secret;
+
 /// A remote host.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct NodeSpec {
     /// The node's short name. Nodes that have no name are called `n1`, `n2` and so on.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -18,6 +20,18 @@ pub struct NodeSpec {
     /// The login name, if it differs from that of the other hosts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
+    /// The private key, in place of `cluster.ssh.key`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<PathBuf>,
+    /// The key's passphrase, in place of `cluster.ssh.passphrase`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub passphrase: Option<Secret>,
+    /// The password for logging in, in place of `cluster.ssh.password`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub password: Option<Secret>,
+    /// The password for sudo, in place of `cluster.ssh.sudo_password`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sudo_password: Option<Secret>,
 }
 
 impl NodeSpec {
@@ -81,6 +95,7 @@ impl NodeSpec {
             host: host.to_owned(),
             port,
             user: owned(user),
+            ..Self::default()
         })
     }
 }
@@ -101,6 +116,10 @@ struct Parts {
     host: String,
     port: Option<u16>,
     user: Option<String>,
+    key: Option<PathBuf>,
+    passphrase: Option<Secret>,
+    password: Option<Secret>,
+    sudo_password: Option<Secret>,
 }
 
 impl<'de> de::Visitor<'de> for Visitor {
@@ -117,6 +136,10 @@ impl<'de> de::Visitor<'de> for Visitor {
             host,
             port,
             user,
+            key,
+            passphrase,
+            password,
+            sudo_password,
         } = Parts::deserialize(de::value::MapAccessDeserializer::new(map))?;
         // A map allows more characters than the text form does, so that a login name can be `me@example.org`.
         for (key, value) in [
@@ -135,6 +158,10 @@ impl<'de> de::Visitor<'de> for Visitor {
             host,
             port,
             user,
+            key,
+            passphrase,
+            password,
+            sudo_password,
         })
     }
 }
@@ -234,6 +261,7 @@ mod tests {
             host: host.to_owned(),
             port,
             user: owned(user),
+            ..Self::default()
         }
     }
 

@@ -15,7 +15,7 @@ use serde_yaml::Value;
 use super::{Layers, checker_key, explain};
 
 /// The keys that name a file or a folder of this machine, apart from the adapter.
-const PATHS: [&str; 11] = [
+const PATHS: [&str; 12] = [
     "workloads.command.directory",
     "schedule.crashes.state",
     "target.binaries",
@@ -25,13 +25,21 @@ const PATHS: [&str; 11] = [
     "target.cert",
     "target.key",
     "cluster.compose",
+    "cluster.engine_host.key",
     "cluster.ssh.key",
     "cluster.ssh.known_hosts",
 ];
 
-/// Returns those keys, and the ones that name the checkers of this configuration.
+/// Returns those keys, and the ones that name the hosts' keys and the checkers of this configuration.
 fn path_keys(tree: &Value) -> Vec<String> {
-    [PATHS.map(str::to_owned).into(), checker_key::keys_in(tree)].concat()
+    let hosts = tree["cluster"]["nodes"].as_sequence().map_or(0, Vec::len);
+    let of_hosts = Vec::from_iter((0..hosts).map(|at| format!("cluster.nodes.{at}.key")));
+    [
+        PATHS.map(str::to_owned).into(),
+        of_hosts,
+        checker_key::keys_in(tree),
+    ]
+    .concat()
 }
 
 /// Reads an adapter's file.
@@ -106,7 +114,11 @@ pub(super) fn place_commands(tree: &mut Value) {
 
 /// Returns the path under a key, or those of its list.
 fn paths_at<'a>(tree: &'a mut Value, key: &str) -> impl Iterator<Item = &'a mut String> {
-    let all = match key.split('.').try_fold(tree, Value::get_mut) {
+    let step = |tree: &'a mut Value, name: &str| match name.parse::<usize>() {
+        Ok(at) if tree.is_sequence() => tree.get_mut(at),
+        _ => tree.get_mut(name),
+    };
+    let all = match key.split('.').try_fold(tree, step) {
         Some(Value::Sequence(all)) => Vec::from_iter(all),
         one => Vec::from_iter(one),
     };

@@ -1,4 +1,5 @@
-//! Reaches a node over SSH, with libssh2 (through the `ssh2` crate).
+//! Reaches a node over SSH, with libssh2 (through the `ssh2` crate) or, for the logins that it lacks, with OpenSSH's `ssh`.
+//! [`session`] chooses between them. All that follows holds for both.
 //!
 //! # Connections
 //!
@@ -18,7 +19,7 @@
 //!
 //! Every timeout is extended by the node's [slack](slack).
 //!
-//! Two waits have no timeout: resolving a host name, and waiting for an SSH agent that prompts its user.
+//! With libssh2, two waits have no timeout: resolving a host name, and waiting for an SSH agent that prompts its user.
 //!
 //! # Retries
 //!
@@ -40,14 +41,18 @@ mod broken;
     expect(dead_code, reason = "sessions read these settings")
 )]
 mod endpoint;
+#[cfg(feature = "ssh")]
+mod exchange;
 mod exec;
 #[cfg(feature = "ssh")]
 mod host_key;
 #[cfg(feature = "ssh")]
-mod login;
-mod pool;
+mod libssh2;
 #[cfg(feature = "ssh")]
-mod proxy;
+mod login;
+#[cfg(feature = "ssh")]
+mod openssh;
+mod pool;
 #[cfg(feature = "ssh")]
 mod session;
 #[cfg(not(feature = "ssh"))]
@@ -62,10 +67,11 @@ mod turn;
 use std::{path::Path, sync::Arc, time::Duration};
 
 use broken::Broken;
-pub use endpoint::{Auth, Endpoint, HostKeys, Password};
+pub use endpoint::{Auth, Endpoint, HostKeys, OpenSsh, Password};
 use pool::{Pool, log_in};
 use session::Session;
 use slack::Slack;
+use turn::Turn;
 
 use crate::{Command, Error, Node, Output, Parcel, Remote, RemoteExt};
 
@@ -96,7 +102,9 @@ impl Ssh {
     /// Connects to the node, checks its host key, and logs in.
     pub fn connect(mut endpoint: Endpoint) -> Result<Self, Error> {
         endpoint.patience += endpoint.slack.unwrap_or_default();
-        let first = log_in(&endpoint)?;
+        let turn = Turn::take(endpoint.first_server(), endpoint.patience);
+        let first = Session::first(&mut endpoint)?;
+        drop(turn);
         let slack = match endpoint.slack {
             Some(set) => Slack::Set(set),
             None => {

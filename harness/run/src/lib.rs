@@ -137,7 +137,7 @@ pub fn execute(mut request: RunRequest, terminal: &Terminal) -> Result<FinishedR
         request.on_unknown,
     );
     ci.hide(
-        &logins::secrets(&request.config.cluster.ssh, &request.config.target.login),
+        &logins::secrets(&request.config.cluster, &request.config.target.login),
         terminal,
     );
     ci.fold("schism run", terminal);

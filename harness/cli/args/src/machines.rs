@@ -98,6 +98,9 @@ pub struct DoctorArgs {
     /// File of trusted host keys.
     #[arg(long, value_name = "FILE")]
     pub known_hosts: Option<PathBuf>,
+    /// Set any value of the configuration, such as 'cluster.ssh.password=${env:NAME}'; repeat the flag for more.
+    #[arg(long, value_name = "NAME=VALUE")]
+    pub set: Vec<String>,
 }
 
 /// The arguments of `schism node`.

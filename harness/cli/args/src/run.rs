@@ -101,7 +101,7 @@ pub struct RunArgs {
     /// User to log in as.
     #[arg(long, value_name = "USER", help_heading = "Cluster")]
     pub ssh_user: Option<String>,
-    /// Private key for logging in. Default: the SSH agent's keys and ~/.ssh/id_*.
+    /// Private key for logging in. Default: the keys that ssh would offer.
     #[arg(long, value_name = "FILE", help_heading = "Cluster")]
     pub ssh_key: Option<PathBuf>,
     /// File of trusted host keys. Default: ~/.ssh/known_hosts.

@@ -26,7 +26,8 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
         terminal,
         worst: Exit::Pass,
     };
-    if args.what.is_none() && args.node.is_empty() && args.lab.is_none() && args.faults.is_none() {
+    let has_nodes = !args.node.is_empty() || args.lab.is_some();
+    if args.what.is_none() && !has_nodes && args.faults.is_none() && args.set.is_empty() {
         page.this_machine();
         return Ok(Exit::Pass);
     }
@@ -38,6 +39,7 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
         ssh_user: args.ssh_user.clone(),
         ssh_key: args.ssh_key.clone(),
         known_hosts: args.known_hosts.clone(),
+        set: args.set.clone(),
         ..RunArgs::default()
     };
     let (config, _) = Config::resolve(&said)?;

@@ -44,10 +44,38 @@ pub enum Auth {
 /// The host keys that are trusted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum HostKeys {
-    /// The keys in this file, which has the format of OpenSSH's `known_hosts`.
-    Known(PathBuf),
+    /// The keys in these files, which have the format of OpenSSH's `known_hosts`. A new key belongs into the first.
+    Known(Vec<PathBuf>),
     /// Only this key, in the form `ssh-ed25519 AAAA…`. This is for hosts that schism itself created.
     Pinned(String),
+    /// Only the key that OpenSSH has trusted at the first login.
+    Seen {
+        /// The type of the key, such as `ssh-ed25519`.
+        kind: String,
+        /// The fingerprint, in the form `SHA256:…`.
+        fingerprint: String,
+    },
+}
+
+/// How OpenSSH's `ssh` logs in to a node.
+#[derive(Debug, Clone, Default)]
+pub struct OpenSsh {
+    /// The name of the host, as the user would give it to `ssh`.
+    pub destination: String,
+    /// The options for `ssh`.
+    pub arguments: Vec<String>,
+    /// The setting `ProxyJump` or `ProxyCommand` of the host.
+    pub proxy: Option<String>,
+    /// The socket at which the user may have a connection open.
+    pub control_path: Option<PathBuf>,
+    /// True if the host's settings have nothing that a connection of libssh2 would lack.
+    pub is_plain: bool,
+    /// The passphrase of locked keys.
+    pub passphrase: Option<Password>,
+    /// The password of the node.
+    pub password: Option<Password>,
+    /// The password of the jump hosts.
+    pub jump_password: Option<Password>,
 }
 
 /// The settings for logging in to a node.
@@ -62,8 +90,7 @@ pub struct Endpoint {
     pub(super) sudo_password: Option<Password>,
     pub(super) patience: Duration,
     pub(super) slack: Option<Duration>,
-    pub(super) key_name: Option<String>,
-    pub(super) proxy: Option<Vec<String>>,
+    pub(super) openssh: Option<OpenSsh>,
 }
 
 impl Endpoint {
@@ -80,8 +107,7 @@ impl Endpoint {
             sudo_password: None,
             patience: Duration::from_secs(10),
             slack: None,
-            key_name: None,
-            proxy: None,
+            openssh: None,
         }
     }
     /// Sets the port of the SSH server.
@@ -89,7 +115,7 @@ impl Endpoint {
         self.port = port;
         self
     }
-    /// Sets the ways to log in. They are tried in this order.
+    /// Sets the ways in which libssh2 logs in. They are tried in this order.
     pub fn auth(mut self, auth: Vec<Auth>) -> Self {
         self.auth = auth;
         self
@@ -109,16 +135,15 @@ impl Endpoint {
         self.slack = slack;
         self
     }
-    /// Sets the name under which `known_hosts` lists the host's key, if that name is not the host's address.
-    pub fn key_name(mut self, name: Option<String>) -> Self {
-        self.key_name = name;
+    /// Lets OpenSSH make the first login, and all further ones unless libssh2 can repeat it.
+    pub fn openssh(mut self, how: Option<OpenSsh>) -> Self {
+        self.openssh = how;
         self
     }
-    /// Sets a proxy command, for an SSH server that cannot be reached directly. The connection then uses the standard input and
-    /// output of this command.
-    pub fn proxy(mut self, command: Option<Vec<String>>) -> Self {
-        self.proxy = command;
-        self
+    /// Returns a name for the server that a connection meets first. Nodes behind one jump host have the same.
+    pub(super) fn first_server(&self) -> String {
+        let proxy = self.openssh.as_ref().and_then(|it| it.proxy.clone());
+        proxy.unwrap_or_else(|| self.address())
     }
     /// Returns the host and the port as people write them: `host:port`.
     pub(super) fn address(&self) -> String {
@@ -127,16 +152,19 @@ impl Endpoint {
             false => format!("{}:{}", self.host, self.port),
         }
     }
-    /// Returns the name of the host in `known_hosts`. The name is `key_name` if that is set. Otherwise it is `host` for port 22,
-    /// and `[host]:port` for any other port.
+    /// Returns the name of the host in `known_hosts`: `host` for port 22, and `[host]:port` for any other port.
     pub(super) fn known_as(&self) -> String {
-        if let Some(name) = &self.key_name {
-            return name.to_ascii_lowercase();
-        }
         let host = self.host.to_ascii_lowercase();
         match self.port {
             22 => host,
             port => format!("[{host}]:{port}"),
+        }
+    }
+    pub(super) fn refused(&self, reason: String) -> Error {
+        Error::Auth {
+            node: self.node.name.clone(),
+            user: self.user.clone(),
+            reason,
         }
     }
     pub(super) fn unreachable(&self, reason: String) -> Error {

@@ -1,4 +1,4 @@
-//! Checks the host key of an SSH server, to verify that the server is the expected host. schism sends no password and no
+//! Checks the host key of a server for libssh2, and words the refusal of one, also for OpenSSH. schism sends no password and no
 //! command until the server has passed this check.
 //!
 //! A server has several keys of different types, and presents a key of the type that the client prefers. So schism reads the
@@ -6,12 +6,16 @@
 //! `HostKeyAlgorithms`). Otherwise, a host whose RSA key is trusted could present its Ed25519 key, for example, and would count as
 //! unknown or changed.
 //!
-//! Schism reads `known_hosts` as OpenSSH does (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"). Host names may be plain or hashed. For a
+//! If OpenSSH is not installed, schism reads `known_hosts` in its place (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"). Host names may be plain or hashed. For a
 //! port other than 22, the name is `[host]:port`. If no key is listed for `[host]:port`, a key listed for `host` alone is
 //! accepted instead. Patterns and certificate authorities are not supported, so a host that is trusted only through one of them
 //! counts as unknown. A key that is revoked for any host is refused for all hosts.
 
-use std::{fs, io::ErrorKind, path::Path};
+use std::{
+    fs,
+    io::ErrorKind,
+    path::{Path, PathBuf},
+};
 
 use base64::{
     Engine as _,
@@ -48,14 +52,21 @@ impl Trusted {
                     .collect(),
                 ..Self::default()
             }),
-            HostKeys::Known(file) => match fs::read(file) {
-                Ok(bytes) => Ok(Self::parse(session, to, &String::from_utf8_lossy(&bytes))),
-                Err(e) if e.kind() == ErrorKind::NotFound => Ok(Self::default()),
-                Err(e) => Err(refusal(
-                    to,
-                    format!("{} cannot be read: {e}", file.display()),
-                )),
-            },
+            HostKeys::Seen { .. } => Ok(Self::default()),
+            HostKeys::Known(files) => {
+                let mut text = String::new();
+                for file in files {
+                    match fs::read(file) {
+                        Ok(bytes) => text += &(String::from_utf8_lossy(&bytes) + "\n"),
+                        Err(e) if e.kind() == ErrorKind::NotFound => {}
+                        Err(e) => {
+                            let why = format!("{} cannot be read: {e}", file.display());
+                            return Err(refusal(to, why));
+                        }
+                    }
+                }
+                Ok(Self::parse(session, to, &text))
+            }
         }
     }
 
@@ -82,12 +93,15 @@ impl Trusted {
     }
 
     /// Makes the session ask the server first for keys of the trusted types.
-    pub(super) fn prefer(&self, session: &Session) -> Result<(), ssh2::Error> {
+    pub(super) fn prefer(&self, session: &Session, to: &Endpoint) -> Result<(), ssh2::Error> {
         let keys = match self.own.is_empty() {
             true => &self.shared,
             false => &self.own,
         };
-        let types: Vec<_> = keys.iter().filter_map(|key| key_type(key)).collect();
+        let types = match &to.host_keys {
+            HostKeys::Seen { kind, .. } => vec![kind.as_str()],
+            _ => keys.iter().filter_map(|key| key_type(key)).collect(),
+        };
         let mut methods = session.supported_algs(MethodType::HostKey)?;
         methods.retain(|method| !method.contains("-cert-"));
         methods.sort_by_key(|method| !types.contains(&signs_for(method)));
@@ -102,48 +116,93 @@ impl Trusted {
         let among = |keys: &[Vec<u8>]| keys.iter().any(|k| k == key);
         let (address, print) = (to.address(), fingerprint(session));
         let reason = match &to.host_keys {
-            _ if among(&self.revoked) => format!("the host key of {address} is revoked ({print})"),
+            _ if among(&self.revoked) => revoked(to, &print),
             _ if among(&self.own) => return Ok(()),
             HostKeys::Pinned(_) => {
                 format!(
                     "{address} shows a different host key from the one that was generated for it ({print})"
                 )
             }
-            HostKeys::Known(file) if !self.own.is_empty() => changed(to, file, &print),
+            HostKeys::Seen { fingerprint, .. } if *fingerprint == print => return Ok(()),
+            HostKeys::Seen { fingerprint, .. } => format!(
+                "THE HOST KEY OF {address} HAS CHANGED since the first login, from {fingerprint} to {print}"
+            ),
+            HostKeys::Known(files) if !self.own.is_empty() => {
+                changed(to, &to.known_as(), &in_use(files), &print)
+            }
             HostKeys::Known(_) if among(&self.shared) => return Ok(()),
-            HostKeys::Known(file) => unknown(to, file, &print),
+            HostKeys::Known(_) => unknown(to, &print, None),
         };
         Err(refusal(to, reason))
     }
 }
 
-fn refusal(to: &Endpoint, reason: String) -> Error {
+pub(super) fn refusal(to: &Endpoint, reason: String) -> Error {
     Error::HostKey {
         node: to.node.name.clone(),
         reason,
     }
 }
 
-fn unknown(to: &Endpoint, file: &Path, print: &str) -> String {
-    format!(
-        "the host key of {} is not in {} ({print}); compare it with the one that the host itself shows, then add it: \
-         ssh-keyscan -p {} {} >> {}",
-        to.address(),
-        file.display(),
-        to.port,
-        to.host,
-        file.display()
+/// Returns the first file, and the others that have something.
+fn in_use(files: &[PathBuf]) -> Vec<&Path> {
+    let has_keys = |file: &&PathBuf| file.metadata().is_ok_and(|it| it.len() > 0);
+    let others = files.iter().skip(1).filter(has_keys);
+    Vec::from_iter(
+        files
+            .first()
+            .into_iter()
+            .chain(others)
+            .map(PathBuf::as_path),
     )
 }
 
-fn changed(to: &Endpoint, file: &Path, print: &str) -> String {
+fn either(files: &[&Path]) -> String {
+    Vec::from_iter(files.iter().map(|it| it.display().to_string())).join(" or ")
+}
+
+pub(super) fn revoked(to: &Endpoint, print: &str) -> String {
+    format!("the host key of {} is revoked ({print})", to.address())
+}
+
+/// `by_hand` is the name for `ssh`, if `ssh-keyscan` cannot fetch the key or would list it under the wrong name.
+pub(super) fn unknown(to: &Endpoint, print: &str, by_hand: Option<&str>) -> String {
+    let files = match &to.host_keys {
+        HostKeys::Known(files) => in_use(files),
+        HostKeys::Pinned(_) | HostKeys::Seen { .. } => Vec::new(),
+    };
+    let kept = files.first().filter(|it| **it != Path::new("/dev/null"));
+    let file = kept.map_or("FILE".into(), |it| it.to_string_lossy());
+    let add = match by_hand {
+        Some(name) => format!(
+            "ssh -o StrictHostKeyChecking=ask -o UserKnownHostsFile={file} -p {} {name} true",
+            to.port
+        ),
+        None => format!("ssh-keyscan -p {} {} >> {file}", to.port, to.host),
+    };
+    let then = match kept {
+        Some(_) => "",
+        None => {
+            ", and pass --known-hosts FILE. Your settings keep no keys for this host, but schism always checks them, \
+             whatever StrictHostKeyChecking says"
+        }
+    };
+    format!(
+        "the host key of {} is not in {} ({print}); compare it with the one that the host itself shows, then add it: {add}{then}",
+        to.address(),
+        either(&files),
+    )
+}
+
+/// One of the `files` has another key under the `name`.
+pub(super) fn changed(to: &Endpoint, name: &str, files: &[&Path], print: &str) -> String {
+    let remove = |file: &&Path| format!("ssh-keygen -R '{name}' -f {}", file.display());
     format!(
         "THE HOST KEY OF {} HAS CHANGED: it shows {print}, and {} has another. Somebody may be listening in, or the host \
-         was reinstalled. Remove the old key only if you are sure that the host was reinstalled: ssh-keygen -R '{}' -f {}",
+         was reinstalled. Remove the old key only if you are sure that the host was reinstalled: {}",
         to.address(),
-        file.display(),
-        to.known_as(),
-        file.display()
+        either(files),
+        Vec::from_iter(files.iter().map(remove)).join("; ")
     )
 }
 

@@ -1,14 +1,16 @@
-//! Logs in to a node over SSH. Tries the configured authentication methods in order.
+//! Logs in to a node with libssh2. Tries the configured authentication methods in order.
 
 use std::time::Instant;
 
 use ssh2::{ErrorCode, Session};
 
-use super::{Auth, Endpoint, session::limit};
+use super::{Auth, Endpoint, libssh2::limit};
 use crate::Error;
 
 /// The error codes of libssh2 for a lost connection: cannot send, timed out, closed, socket timed out, cannot receive.
 const GONE: [i32; 5] = [-7, -9, -13, -30, -43];
+/// The error code of libssh2 for a key that it cannot read.
+const UNREADABLE: ErrorCode = ErrorCode::Session(-16);
 
 /// Logs in, with the deadline `until`. If the server refuses all methods, returns an error that lists them.
 pub(super) fn log_in(session: &Session, to: &Endpoint, until: Instant) -> Result<(), Error> {
@@ -41,6 +43,15 @@ pub(super) fn log_in(session: &Session, to: &Endpoint, until: Instant) -> Result
                     e.message()
                 )));
             }
+            Err(Refused::Ssh(e))
+                if matches!(auth, Auth::Key { file, .. } if file.is_file())
+                    && e.code() == UNREADABLE =>
+            {
+                tried.push(format!(
+                    "{}: it is damaged, or it is locked and cluster.ssh.passphrase is not its passphrase",
+                    name(auth)
+                ));
+            }
             Err(why) => tried.push(format!("{}: {why}", name(auth))),
         }
     }
@@ -49,13 +60,10 @@ pub(super) fn log_in(session: &Session, to: &Endpoint, until: Instant) -> Result
     } else {
         tried.join("; ")
     };
-    Err(Error::Auth {
-        node: to.node.name.clone(),
-        user: to.user.clone(),
-        reason: format!(
-            "{tried}. Name a key that the host accepts (--ssh-key FILE), or the user (--ssh-user NAME)"
-        ),
-    })
+    Err(to.refused(format!(
+        "{tried}. Name a key that the host accepts (--ssh-key FILE), or the user (--ssh-user NAME). Certificates, \
+         keyboard-interactive passwords and ~/.ssh/config need OpenSSH's client"
+    )))
 }
 
 #[derive(Debug, thiserror::Error)]

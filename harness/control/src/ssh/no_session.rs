@@ -15,6 +15,11 @@ impl Session {
         Err(to.unreachable(why.to_owned()))
     }
 
+    /// Fails like [`Self::open`].
+    pub(super) fn first(to: &mut Endpoint) -> Result<Self, Error> {
+        Self::open(to)
+    }
+
     /// Does nothing. It is never called, because there are no sessions.
     pub(super) fn exec(
         &self,

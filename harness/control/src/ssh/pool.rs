@@ -132,6 +132,6 @@ impl Pool {
 
 /// Opens a session. Waits first if too many logins to the same server are in progress.
 pub(super) fn log_in(endpoint: &Endpoint) -> Result<Session, Error> {
-    let _turn = Turn::take(endpoint.address(), endpoint.patience);
+    let _turn = Turn::take(endpoint.first_server(), endpoint.patience);
     Session::open(endpoint)
 }

@@ -39,11 +39,8 @@ pub(super) fn run(
 ) -> Result<Output, Broken> {
     let output = session.exec((&line.text, &line.input), command, to.patience)?;
     mark::after(output).map_err(|said| {
-        Broken::Command(Error::Auth {
-            node: to.node.name.clone(),
-            user: to.user.clone(),
-            reason: format!("the host lets this user in, but runs no command: {said}"),
-        })
+        let why = format!("the host lets this user in, but runs no command: {said}");
+        Broken::Command(to.refused(why))
     })
 }
 

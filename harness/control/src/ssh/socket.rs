@@ -9,7 +9,7 @@ use std::{
 
 use rustix::net::sockopt;
 
-use super::{Endpoint, proxy::Proxy};
+use super::Endpoint;
 
 /// The idle time after which the kernel sends a TCP keepalive probe, and the interval between two probes. The probes detect a
 /// lost connection even while its session is unused.
@@ -19,23 +19,8 @@ const PROBES: u32 = 4;
 /// The pause before peeking at the server's first bytes again, if too few have arrived to recognize SSH.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// Connects to the server, directly or through a proxy, and checks that it speaks SSH.
-pub(super) fn connect(to: &Endpoint, until: Instant) -> Result<(TcpStream, Option<Proxy>), String> {
-    let Some(command) = &to.proxy else {
-        return direct(to, until).map(|socket| (socket, None));
-    };
-    let (socket, proxy) =
-        Proxy::start(command).map_err(|e| format!("cannot start {}: {e}", command.join(" ")))?;
-    match greeted(&socket, until) {
-        Ok(()) => Ok((socket, Some(proxy))),
-        Err(why) => Err(match proxy.complaint() {
-            Some(words) => format!("{}: {words}", command.join(" ")),
-            None => format!("{}: {why}", command.join(" ")),
-        }),
-    }
-}
-
-fn direct(to: &Endpoint, until: Instant) -> Result<TcpStream, String> {
+/// Connects to the server, and checks that it speaks SSH.
+pub(super) fn connect(to: &Endpoint, until: Instant) -> Result<TcpStream, String> {
     let socket = reach(to, until).map_err(|e| e.to_string())?;
     configure(&socket).map_err(|e| e.to_string())?;
     greeted(&socket, until)?;

@@ -1,4 +1,4 @@
-//! Tests how the SSH client verifies host keys, to make sure that a server is the expected host.
+//! Tests how schism verifies host keys for libssh2: in labs, and where OpenSSH is not installed.
 
 use std::{fs, process::Command as Process};
 
@@ -10,7 +10,7 @@ use crate::ssh::sshd::{Sshd, whoami};
 fn with(sshd: &Sshd, known: &str) -> Result<Ssh, Error> {
     let file = sshd.path("known_hosts");
     fs::write(&file, known).unwrap();
-    Ssh::connect(sshd.endpoint_of(&whoami(), HostKeys::Known(file)))
+    Ssh::connect(sshd.endpoint_of(&whoami(), HostKeys::Known(vec![file])))
 }
 
 /// Returns the line of known_hosts for the server's host key of this type.
@@ -58,7 +58,7 @@ fn an_unknown_host_is_refused_with_instructions() {
             "{why}"
         );
     }
-    let none = HostKeys::Known(sshd.path("no/such/file"));
+    let none = HostKeys::Known(vec![sshd.path("no/such/file")]);
     let why = complaint(Ssh::connect(sshd.endpoint_of(&whoami(), none)));
     assert!(why.contains("is not in"), "{why}");
 }

@@ -1,8 +1,8 @@
-//! Tests which SSH logins are accepted, and what the errors say about refused logins.
+//! Tests the logins of libssh2 by itself. The table of setups, with OpenSSH, is in the program's `tests/cli/ssh`.
 
-use schism_control::{Auth, Error, HostKeys, Password, Ssh};
+use schism_control::{Auth, Error, Password, Ssh};
 
-use crate::ssh::sshd::{PASSWORD, Sshd, USER, password};
+use crate::ssh::sshd::{Sshd, password};
 
 fn refused(sshd: &Sshd, auth: Vec<Auth>) -> String {
     match Ssh::connect(sshd.endpoint().auth(auth)) {
@@ -74,14 +74,4 @@ fn secrets_are_hidden_in_errors_and_debug_output() {
         printed.contains("(secret)") && !printed.contains("hunter2"),
         "{printed}"
     );
-}
-
-#[test]
-#[ignore = "needs root, sshd and sudo"]
-fn a_password_is_accepted() {
-    // As in the sudo tests, log in as a test user who exists only in the mount namespace of the sshd.
-    let sshd = Sshd::with_sudo("");
-    let pinned = HostKeys::Pinned(sshd.text("host_ed25519.pub"));
-    let endpoint = sshd.endpoint_of(USER, pinned);
-    Ssh::connect(endpoint.auth(vec![Auth::Password(Password::new(PASSWORD))])).unwrap();
 }

@@ -17,67 +17,73 @@ fn deadly(sshd: &Sshd) -> Command {
 #[test]
 #[ignore = "needs sshd"]
 fn an_idempotent_command_is_run_again_on_a_new_connection() {
-    let sshd = Sshd::start();
-    let out = sshd.connect().exec(&deadly(&sshd).idempotent()).unwrap();
-    assert_eq!((out.status, sshd.text("runs").as_str()), (0, "run\nrun\n"));
+    for sshd in Sshd::for_each_client(Sshd::start) {
+        let out = sshd.connect().exec(&deadly(&sshd).idempotent()).unwrap();
+        assert_eq!((out.status, sshd.text("runs").as_str()), (0, "run\nrun\n"));
+    }
 }
 
 #[test]
 #[ignore = "needs sshd"]
 fn a_non_idempotent_command_is_not_retried_and_may_have_run() {
-    let sshd = Sshd::start();
-    let ssh = sshd.connect();
-    let error = ssh.exec(&deadly(&sshd)).unwrap_err();
-    assert!(
-        error.to_string().contains("may have taken effect"),
-        "{error}"
-    );
-    assert_eq!(sshd.text("runs"), "run\n");
-    assert!(ssh.exec(&Command::new(["true"])).unwrap().success());
-    assert_eq!(sshd.text("runs"), "run\n");
+    for sshd in Sshd::for_each_client(Sshd::start) {
+        let ssh = sshd.connect();
+        let error = ssh.exec(&deadly(&sshd)).unwrap_err();
+        assert!(
+            error.to_string().contains("may have taken effect"),
+            "{error}"
+        );
+        assert_eq!(sshd.text("runs"), "run\n");
+        assert!(ssh.exec(&Command::new(["true"])).unwrap().success());
+        assert_eq!(sshd.text("runs"), "run\n");
+    }
 }
 
 #[test]
 #[ignore = "needs sshd"]
 fn a_command_that_was_not_sent_is_sent_on_a_new_connection() {
-    let sshd = Sshd::start();
-    let ssh = sshd.connect();
-    let (other, pid) = (sshd.connect(), serving(&ssh));
-    signal(&other, pid, "KILL");
-    soon("the sshd process is gone", || !exists(&other, pid));
-    let once = sh(
-        "echo run >>\"$1\"",
-        [sshd.path("runs").display().to_string()],
-    );
-    assert!(ssh.exec(&once).unwrap().success());
-    assert_eq!(sshd.text("runs"), "run\n");
+    for sshd in Sshd::for_each_client(Sshd::start) {
+        let ssh = sshd.connect();
+        let (other, pid) = (sshd.connect(), serving(&ssh));
+        signal(&other, pid, "KILL");
+        soon("the sshd process is gone", || !exists(&other, pid));
+        let once = sh(
+            "echo run >>\"$1\"",
+            [sshd.path("runs").display().to_string()],
+        );
+        assert!(ssh.exec(&once).unwrap().success());
+        assert_eq!(sshd.text("runs"), "run\n");
+    }
 }
 
 #[test]
 #[ignore = "needs sshd"]
 fn an_unresponsive_sshd_process_is_replaced_by_a_new_connection() {
-    let sshd = Sshd::start();
-    let ssh = Ssh::connect(sshd.endpoint().patience(Duration::from_secs(3))).unwrap();
-    let pid = serving(&ssh);
-    signal(&sshd.connect(), pid, "STOP");
-    assert!(ssh.exec(&Command::new(["true"])).unwrap().success());
-    assert_ne!(pid, serving(&ssh));
+    for sshd in Sshd::for_each_client(Sshd::start) {
+        let ssh = Ssh::connect(sshd.endpoint().patience(Duration::from_secs(3))).unwrap();
+        let pid = serving(&ssh);
+        signal(&sshd.connect(), pid, "STOP");
+        assert!(ssh.exec(&Command::new(["true"])).unwrap().success());
+        assert_ne!(pid, serving(&ssh));
+    }
 }
 
 #[test]
 #[ignore = "needs sshd"]
 fn a_command_times_out_and_is_not_retried_if_sshd_stops_during_it() {
-    let sshd = Sshd::start();
-    let ssh = sshd.connect();
-    let script = format!("echo run >>\"$1\"\n{FIND_SSHD}\necho $p >\"$2\"; kill -STOP $p; exit 0");
-    let name = |n: &str| sshd.path(n).display().to_string();
-    let stop = sh(&script, [name("runs"), name("pid")])
-        .idempotent()
-        .deadline(Duration::from_millis(200));
-    let result = ssh.exec(&stop);
-    assert!(matches!(result, Err(Error::Deadline { .. })), "{result:?}");
-    assert_eq!(sshd.text("runs"), "run\n");
-    assert!(ssh.exec(&Command::new(["true"])).unwrap().success());
+    for sshd in Sshd::for_each_client(Sshd::start) {
+        let ssh = sshd.connect();
+        let script =
+            format!("echo run >>\"$1\"\n{FIND_SSHD}\necho $p >\"$2\"; kill -STOP $p; exit 0");
+        let name = |n: &str| sshd.path(n).display().to_string();
+        let stop = sh(&script, [name("runs"), name("pid")])
+            .idempotent()
+            .deadline(Duration::from_millis(200));
+        let result = ssh.exec(&stop);
+        assert!(matches!(result, Err(Error::Deadline { .. })), "{result:?}");
+        assert_eq!(sshd.text("runs"), "run\n");
+        assert!(ssh.exec(&Command::new(["true"])).unwrap().success());
+    }
 }
 
 fn refused(endpoint: Endpoint) -> String {

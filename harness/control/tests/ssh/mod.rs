@@ -7,7 +7,6 @@ mod files;
 mod hosts;
 mod logins;
 mod losses;
-mod proxies;
 mod relay;
 mod sshd;
 mod sudo;

@@ -18,7 +18,7 @@ use std::{
 };
 
 use schism_control::{
-    Auth, Command, Endpoint, HostKeys, Node, Password, Remote as _, RemoteExt as _, Ssh,
+    Auth, Command, Endpoint, HostKeys, Node, OpenSsh, Password, Remote as _, RemoteExt as _, Ssh,
 };
 
 const SSHD: &str = "/usr/sbin/sshd";
@@ -32,6 +32,8 @@ pub(crate) struct Sshd {
     dir: tempfile::TempDir,
     child: Child,
     port: u16,
+    /// True if OpenSSH carries the sessions, and not libssh2.
+    by_openssh: bool,
 }
 
 impl Drop for Sshd {
@@ -71,7 +73,12 @@ impl Sshd {
         let (child, port) = (0..5)
             .find_map(|_| serve(dir.path(), host_keys))
             .expect("sshd starts within five attempts");
-        Self { dir, child, port }
+        Self {
+            dir,
+            child,
+            port,
+            by_openssh: false,
+        }
     }
 
     /// Starts an sshd like [`Self::start`], for a test that needs root rights on the node.
@@ -85,6 +92,15 @@ impl Sshd {
         let there = is_root() && Path::new("/usr/bin/sudo").exists();
         assert!(there, "this test needs root and sudo");
         Self::with(&["ed25519"], sudoers)
+    }
+
+    /// Starts one sshd that libssh2 talks to, and then one for OpenSSH's client.
+    pub(crate) fn for_each_client(start: fn() -> Self) -> impl Iterator<Item = Self> {
+        [false, true].into_iter().map(move |by_openssh| {
+            let mut sshd = start();
+            sshd.by_openssh = by_openssh;
+            sshd
+        })
     }
 
     pub(crate) fn port(&self) -> u16 {
@@ -108,6 +124,22 @@ impl Sshd {
         Endpoint::new(Node::new("n1", "127.0.0.1"), user, host_keys)
             .port(self.port)
             .auth(vec![self.key("user")])
+            .openssh(self.by_openssh.then(|| self.openssh(user)))
+    }
+
+    fn openssh(&self, user: &str) -> OpenSsh {
+        let known = format!("* {}", self.text("host_ed25519.pub"));
+        fs::write(self.path("trusted"), known).unwrap();
+        OpenSsh {
+            destination: format!("ssh://{user}@127.0.0.1:{}", self.port),
+            arguments: vec![
+                "-Fnone".to_owned(),
+                "-oKexAlgorithms=curve25519-sha256".to_owned(),
+                format!("-i{}", self.path("user").display()),
+                format!("-oUserKnownHostsFile={}", self.path("trusted").display()),
+            ],
+            ..OpenSsh::default()
+        }
     }
 
     pub(crate) fn key(&self, name: &str) -> Auth {

@@ -155,20 +155,8 @@ impl Access {
                 Ok(connect_all(endpoints, vec![control]))
             }
             Self::Hosts { nodes, ssh } => {
-                let Logins {
-                    endpoints,
-                    hosts,
-                    trusted,
-                } = Logins::of(nodes, ssh)?;
-                let mut reached = connect_all(endpoints, own_addresses(&hosts));
-                for failure in &mut reached.failures {
-                    if let control::Error::HostKey { node, reason } = failure
-                        && let Some(files) = trusted.get(node.as_str())
-                    {
-                        *reason = files.advise(reason);
-                    }
-                }
-                Ok(reached)
+                let Logins { endpoints, hosts } = Logins::of(nodes, ssh)?;
+                Ok(connect_all(endpoints, own_addresses(&hosts)))
             }
         }
     }

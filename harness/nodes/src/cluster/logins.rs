@@ -1,22 +1,18 @@
 //! Works out how to log in to each host, from the user's settings for schism and for `ssh`.
 
-use std::{
-    collections::BTreeMap,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
-use config::{LoginConfig, Secret, SshConfig, nodes::NodeSpec};
-use control::{Auth, Endpoint, HostKeys, Node, Password};
+use config::{ClusterConfig, LoginConfig, Secret, SshConfig, nodes::NodeSpec};
+use control::{Auth, Endpoint, HostKeys, Node, OpenSsh, Password};
 use exit::Failure;
 use files::passwords;
 
-use crate::cluster::{access::name_of, known_hosts::KnownHosts, ssh_config::Host};
+use crate::cluster::{access::name_of, ssh_config::Host};
 
 /// How to log in to hosts.
 pub struct Logins {
     pub(super) endpoints: Vec<Endpoint>,
     pub(super) hosts: Vec<(String, u16)>,
-    pub(super) trusted: BTreeMap<String, KnownHosts>,
 }
 
 impl Logins {
@@ -42,23 +38,13 @@ impl Logins {
         let home = home.unwrap_or_default();
         let mut endpoints = Vec::new();
         let mut hosts = Vec::new();
-        let mut trusted = BTreeMap::new();
         for (place, spec) in nodes.iter().enumerate() {
-            let known = Host::of(&spec.host, &home)?;
-            let address = known.address.clone().unwrap_or_else(|| spec.host.clone());
-            let port = spec.port.or(known.port).unwrap_or(22);
-            hosts.push((address.clone(), port));
-            let node = Node::new(name_of(place, spec), address);
-            let files = known_hosts(ssh, &known, &home)?;
-            let to = endpoint(node, spec, ssh, known, files.keys(), &home)?;
-            endpoints.push(to.port(port));
-            trusted.insert(name_of(place, spec), files);
+            let host = Host::of(spec, ssh, &home)?;
+            hosts.push((host.address.clone(), host.port));
+            let node = Node::new(name_of(place, spec), host.address.clone());
+            endpoints.push(endpoint(node, spec, ssh, host, &home)?);
         }
-        Ok(Self {
-            endpoints,
-            hosts,
-            trusted,
-        })
+        Ok(Self { endpoints, hosts })
     }
 }
 
@@ -72,75 +58,55 @@ pub(super) fn lab_endpoint(to: lab::SshAccess) -> Endpoint {
         .auth(vec![key])
 }
 
-/// Returns the files of trusted host keys for a host: only the one that the user gave to schism, or else all that `ssh` reads.
-fn known_hosts(ssh: &SshConfig, host: &Host, home: &Path) -> Result<KnownHosts, Failure> {
-    if let Some(file) = &ssh.known_hosts {
-        return KnownHosts::of(vec![files::home(file.clone())], Vec::new());
-    }
-    let usual = |first: PathBuf| {
-        let mut second = first.clone();
-        second.as_mut_os_string().push("2");
-        vec![first, second]
-    };
-    let (own, global) = (host.known_hosts.clone(), host.global_known_hosts.clone());
-    KnownHosts::of(
-        own.unwrap_or_else(|| usual(home.join(".ssh/known_hosts"))),
-        global.unwrap_or_else(|| usual("/etc/ssh/ssh_known_hosts".into())),
-    )
-}
-
-/// Returns the way to log in to a node. The user's settings for schism take precedence over `~/.ssh/config`.
+/// Returns the way to log in to a node. The node's own settings take precedence over those of the cluster.
 fn endpoint(
     node: Node,
     spec: &NodeSpec,
     ssh: &SshConfig,
     host: Host,
-    host_keys: HostKeys,
     home: &Path,
 ) -> Result<Endpoint, Failure> {
-    let user = spec
-        .user
-        .clone()
-        .or_else(|| ssh.user.clone())
-        .or(host.user)
-        .or_else(|| std::env::var("USER").ok());
-    let user = user.ok_or_else(|| {
+    let user = host.user.ok_or_else(|| {
         Failure::usage(format!(
             "{spec}: no user to log in as; set one with --ssh-user NAME"
         ))
     })?;
-    let passphrase = secret(&ssh.passphrase)?;
-    let mut auth = Vec::new();
-    match ssh.key.clone().map(files::home) {
-        Some(file) if !file.is_file() => {
-            return Err(Failure::usage(format!(
-                "the private key {} does not exist",
-                file.display()
-            )));
-        }
-        Some(file) => auth.push(Auth::Key { file, passphrase }),
+    let either = |own: &Option<Secret>, shared: &Option<Secret>| {
+        secret(if own.is_some() { own } else { shared })
+    };
+    let passphrase = either(&spec.passphrase, &ssh.passphrase)?;
+    let password = either(&spec.password, &ssh.password)?;
+    let sudo = either(&spec.sudo_password, &ssh.sudo_password)?.or(password.clone());
+    let key = |file| Auth::Key {
+        file,
+        passphrase: passphrase.clone(),
+    };
+    let mut auth = match host.key {
+        Some(file) => vec![key(file)],
         None => {
-            let usual =
-                ["id_ed25519", "id_ecdsa", "id_rsa"].map(|name| home.join(".ssh").join(name));
-            let keys = match host.keys.is_empty() {
-                true => usual.to_vec(),
-                false => host.keys.into_iter().map(files::home).collect(),
-            };
-            let there = keys.into_iter().filter(|file| file.is_file());
-            auth.extend(there.map(|file| Auth::Key {
-                file,
-                passphrase: passphrase.clone(),
-            }));
-            let agent = if host.only_keys { auth.len() } else { 0 };
-            auth.insert(agent, Auth::Agent);
+            let usual = ["id_ed25519", "id_ecdsa", "id_rsa"].map(|it| home.join(".ssh").join(it));
+            let there = usual.into_iter().filter(|file| file.is_file()).map(key);
+            [Auth::Agent].into_iter().chain(there).collect()
         }
-    }
-    auth.extend(secret(&ssh.password)?.map(Auth::Password));
-    let sudo = secret(&ssh.sudo_password)?;
-    Ok(Endpoint::new(node, user, host_keys)
+    };
+    auth.extend(password.clone().map(Auth::Password));
+    let openssh = match host.openssh {
+        Some(how) => Some(OpenSsh {
+            // A node's own password is for no other host.
+            jump_password: how
+                .proxy
+                .as_ref()
+                .map_or(Ok(None), |_| secret(&ssh.password))?,
+            passphrase,
+            password,
+            ..how
+        }),
+        None => None,
+    };
+    Ok(Endpoint::new(node, user, HostKeys::Known(host.known_hosts))
+        .port(host.port)
         .auth(auth)
-        .key_name(host.key_name)
-        .proxy(host.proxy)
+        .openssh(openssh)
         .slack(ssh.slack.map(|it| it.0))
         .sudo_password(sudo))
 }
@@ -152,17 +118,23 @@ pub(crate) fn secret(of: &Option<Secret>) -> Result<Option<Password>, Failure> {
 }
 
 /// Returns the texts of all secrets that can be read now, so that they can be hidden in output.
-pub fn secrets(ssh: &SshConfig, login: &LoginConfig) -> Vec<String> {
-    let all = [
+pub fn secrets(cluster: &ClusterConfig, login: &LoginConfig) -> Vec<String> {
+    let (ssh, hosts) = (
+        &cluster.ssh,
+        cluster.nodes.iter().chain(&cluster.engine_host),
+    );
+    let shared = [
         &ssh.passphrase,
         &ssh.password,
         &ssh.sudo_password,
         &login.password,
     ];
+    let own = hosts.flat_map(|it| [&it.passphrase, &it.password, &it.sudo_password]);
     // Hiding a secret means printing it once, for the CI service to read. The password of a URL is not even printed for that.
     let of_url = |secret: &&Secret| matches!(secret, Secret::Env(name) if name.starts_with(passwords::VARIABLE));
-    let texts = all
+    let texts = shared
         .into_iter()
+        .chain(own)
         .flatten()
         .filter(|secret| !of_url(secret))
         .map(Secret::read);

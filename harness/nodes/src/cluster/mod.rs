@@ -2,7 +2,6 @@
 
 pub mod access;
 pub mod deployed;
-mod known_hosts;
 pub mod lease;
 pub mod logins;
 pub mod namespaces;

@@ -1,175 +1,239 @@
-//! Looks up the settings for a host in the user's `~/.ssh/config`. OpenSSH itself reads the file (`ssh -G`), so patterns,
+//! Looks up a host in the user's and the system's configuration of `ssh`. OpenSSH itself reads the files (`ssh -G`), so patterns,
 //! `Include` and `Match` work exactly as they do in `ssh`.
+//!
+//! `ssh` takes the home folder from the account, and schism from `$HOME`. They differ after `sudo -E`, and in many CI jobs. Then the
+//! configuration is that in `$HOME`, if there is one, and keys and host keys are looked for in both folders.
 
 use std::{
-    io::ErrorKind,
     path::{Path, PathBuf},
     process::{Command, Stdio},
+    sync::{LazyLock, OnceLock},
 };
 
+use config::{SshConfig, nodes::NodeSpec};
+use control::{MemoryFile, OpenSsh};
 use exit::Failure;
 
-/// The settings for a host in `~/.ssh/config`.
-#[derive(Debug, Default, PartialEq, Eq)]
+/// The settings with which a connection of libssh2 would differ from that of `ssh`. `ssh -G` prints them only if they are set.
+const NOT_PLAIN: [&str; 5] = [
+    "proxyjump",
+    "proxycommand",
+    "bindaddress",
+    "bindinterface",
+    "setenv",
+];
+
+/// The folder that `ssh` puts in the place of `~`. It is `None` if `ssh` is not installed, or cannot run for this user.
+static ACCOUNT_HOME: LazyLock<Option<PathBuf>> = LazyLock::new(|| {
+    let defaults = Settings::of(&["-F".into(), "none".into()], "localhost").ok()?;
+    let files = defaults.get("userknownhostsfile")?;
+    Some(files::home(files.split_once(".ssh/known_hosts")?.0.into()))
+});
+
+/// The settings for a host. Those for schism take precedence over those for `ssh`.
 pub(crate) struct Host {
     /// The address.
-    pub(crate) address: Option<String>,
+    pub(crate) address: String,
     /// The port of the SSH server.
-    pub(crate) port: Option<u16>,
+    pub(crate) port: u16,
     /// The login name.
     pub(crate) user: Option<String>,
-    /// The paths of the private keys, with tokens such as `%h` already replaced.
-    pub(crate) keys: Vec<PathBuf>,
-    /// True if `IdentitiesOnly` is set. In that case schism tries `keys` before the keys of the SSH agent, instead of after them.
-    pub(crate) only_keys: bool,
-    /// The user's files of trusted host keys (`UserKnownHostsFile`). `None` means the usual files.
-    pub(crate) known_hosts: Option<Vec<PathBuf>>,
-    /// This machine's files of trusted host keys (`GlobalKnownHostsFile`). `None` means the usual files.
-    pub(crate) global_known_hosts: Option<Vec<PathBuf>>,
-    /// The name under which the file of trusted host keys lists the host (`HostKeyAlias`). `None` means the host's address.
-    pub(crate) key_name: Option<String>,
-    /// The proxy command through which the SSH server is reached.
-    pub(crate) proxy: Option<Vec<String>>,
+    /// The private key that the user has given to schism.
+    pub(crate) key: Option<PathBuf>,
+    /// The files of trusted host keys. A new key belongs into the first.
+    pub(crate) known_hosts: Vec<PathBuf>,
+    /// How `ssh` logs in, apart from the secrets. It is `None` without OpenSSH.
+    pub(crate) openssh: Option<OpenSsh>,
 }
 
 impl Host {
-    /// Asks OpenSSH about a host. Returns the defaults if `~/.ssh/config` is missing or OpenSSH is not installed. Fails if
-    /// OpenSSH rejects the file, because without the file the alias may lead to another machine.
-    pub(crate) fn of(alias: &str, home: &Path) -> Result<Self, Failure> {
-        let file = home.join(".ssh/config");
-        if !file.is_file() {
-            return Ok(Self::default());
+    /// Asks OpenSSH about a host. Fails if OpenSSH rejects its configuration, because without that the name may lead to another machine.
+    pub(crate) fn of(spec: &NodeSpec, ssh: &SshConfig, home: &Path) -> Result<Self, Failure> {
+        let key = spec.key.clone().or(ssh.key.clone()).map(files::home);
+        if let Some(file) = key.as_ref().filter(|it| !it.is_file()) {
+            let why = format!("the private key {} does not exist", file.display());
+            return Err(Failure::usage(why));
         }
-        let why = match ask(&file, alias).stderr(Stdio::null()).output() {
-            Ok(said) if said.status.success() => {
-                let text = String::from_utf8_lossy(&said.stdout);
-                let mut host = Self::read(&text, alias, home, &file);
-                if let Some(files) = &mut host.known_hosts
-                    && let Some(account) = account_home()
-                {
-                    *files = in_both_homes(files, &account, home);
-                }
-                return Ok(host);
-            }
-            // Standard error is read only now, because a program that `Match exec` leaves running would keep the pipe open.
-            Ok(failed) => match ask(&file, alias).output() {
-                Ok(said) if !said.stderr.is_empty() => {
-                    let text = String::from_utf8_lossy(&said.stderr);
-                    text.lines().map(str::trim).collect::<Vec<_>>().join("; ")
-                }
-                _ => failed.status.to_string(),
-            },
-            Err(e) if e.kind() == ErrorKind::NotFound => return Ok(Self::default()),
-            Err(e) => e.to_string(),
-        };
-        Err(Failure::usage(format!(
-            "{alias}: ssh cannot look up this host in {}: {why}",
-            file.display()
-        )))
-    }
-
-    /// Reads the output of `ssh -G`: one setting per line, with its name in lower case.
-    fn read(text: &str, alias: &str, home: &Path, file: &Path) -> Self {
-        let mut host = Self::default();
-        let (mut command, mut jump) = (None, None);
-        for (name, value) in text.lines().filter_map(|line| line.split_once(' ')) {
-            match name {
-                "hostname" => host.address = Some(value.to_owned()),
-                "port" => host.port = value.parse().ok(),
-                "user" => host.user = Some(value.to_owned()),
-                "identityfile" => host.keys.push(PathBuf::from(value)),
-                "identitiesonly" => host.only_keys = value == "yes",
-                "hostkeyalias" => host.key_name = Some(value.to_owned()),
-                "userknownhostsfile" => host.known_hosts = chosen_known_hosts(value),
-                "globalknownhostsfile" => host.global_known_hosts = Some(paths(value)),
-                "proxycommand" if value != "none" => command = Some(value),
-                "proxyjump" if value != "none" => jump = Some(value),
-                _ => {}
-            }
-        }
-        let address = host.address.as_deref().unwrap_or(alias);
-        let port = host.port.unwrap_or(22).to_string();
-        let home = home.display().to_string();
-        let user = host.user.as_deref().unwrap_or_default();
-        // Replaces the tokens that ssh_config(5) defines, such as `%h` for the address of the host.
-        let filled = |text: &str| {
-            let tokens = [
-                ("%%", "%"),
-                ("%h", address),
-                ("%n", alias),
-                ("%p", &port),
-                ("%r", user),
-                ("%d", &home),
+        let chosen = ssh.known_hosts.clone().map(files::home);
+        let user = spec.user.clone().or(ssh.user.clone());
+        let Some(account) = &*ACCOUNT_HOME else {
+            let usual = [
+                ".ssh/known_hosts",
+                ".ssh/known_hosts2",
+                "/etc/ssh/ssh_known_hosts",
+                "/etc/ssh/ssh_known_hosts2",
             ];
-            fill_in(text, &tokens)
+            return Ok(Self {
+                address: spec.host.clone(),
+                port: spec.port.unwrap_or(22),
+                user: user.or_else(|| std::env::var("USER").ok()),
+                key,
+                known_hosts: chosen
+                    .map_or_else(|| usual.map(|it| home.join(it)).into(), |it| vec![it]),
+                openssh: None,
+            });
         };
-        host.proxy = match (command, jump) {
-            (Some(command), _) => {
-                let line = format!("exec {}", filled(command));
-                Some(["sh", "-c", &line].map(str::to_owned).to_vec())
+        let is_moved = home.is_absolute() && home != account;
+        let moved_config = is_moved.then(|| config_in(home)).flatten();
+        let mut arguments = Vec::new();
+        arguments.extend(moved_config.map(|it| format!("-F{}", it.path())));
+        arguments.extend(user.map(|it| format!("-l{it}")));
+        arguments.extend(spec.port.map(|it| format!("-oPort={it}")));
+        let settings = Settings::of(&arguments, &spec.host).map_err(|mut why| {
+            if let Some(copy) = moved_config {
+                why = why.replace(copy.path(), &home.join(".ssh/config").to_string_lossy());
             }
-            (None, Some(jump)) => Some(through(jump, address, &port, file)),
-            (None, None) => None,
-        };
-        let keys = host.keys.iter().map(|key| {
-            let key = filled(&key.to_string_lossy());
-            PathBuf::from(key)
-        });
-        host.keys = keys.collect();
-        host
+            Failure::usage(format!(
+                "{}: ssh cannot look up this host: {why}",
+                spec.host
+            ))
+        })?;
+
+        if let Some(file) = &key {
+            arguments.extend([
+                files_setting("IdentityFile", [file]),
+                "-oIdentitiesOnly=yes".into(),
+            ]);
+        } else if is_moved {
+            arguments.extend(settings.keys_in(home, account));
+        }
+        let mut own = paths(settings.get("userknownhostsfile").unwrap_or_default());
+        let mut global = paths(settings.get("globalknownhostsfile").unwrap_or_default());
+        if let Some(file) = &chosen {
+            (own, global) = (vec![file.clone()], Vec::new());
+            arguments.push(files_setting("UserKnownHostsFile", &own));
+            arguments.push("-oGlobalKnownHostsFile=/dev/null".into());
+            arguments.extend(settings.off("knownhostscommand", "none"));
+            arguments.extend(settings.off("verifyhostkeydns", "no"));
+        } else if is_moved && !own.is_empty() {
+            own = in_both_homes(&own, account, home);
+            arguments.push(files_setting("UserKnownHostsFile", &own));
+        }
+        if own.is_empty() {
+            own.push("/dev/null".into());
+        }
+        arguments.extend(settings.off("forkafterauthentication", "no"));
+
+        // The user's own connection is only as safe as the check of its host key.
+        let is_checked = chosen.is_none() && settings.get("stricthostkeychecking") != Some("false");
+        let control_path = settings.get("controlpath").filter(|_| is_checked);
+        let proxy = settings.get("proxyjump").or(settings.get("proxycommand"));
+        Ok(Self {
+            address: settings.get("hostname").unwrap_or(&spec.host).to_owned(),
+            port: settings
+                .get("port")
+                .and_then(|it| it.parse().ok())
+                .unwrap_or(22),
+            user: settings.get("user").map(str::to_owned),
+            key,
+            known_hosts: [own, global].concat(),
+            openssh: Some(OpenSsh {
+                destination: spec.host.clone(),
+                arguments,
+                proxy: proxy.map(str::to_owned),
+                control_path: control_path.map(PathBuf::from),
+                is_plain: NOT_PLAIN.iter().all(|it| settings.get(it).is_none()),
+                ..OpenSsh::default()
+            }),
+        })
     }
 }
 
-/// Returns the command that prints the settings that a file has for a host. It connects to nothing.
-fn ask(file: &Path, alias: &str) -> Command {
-    let mut ask = Command::new("ssh");
-    ask.arg("-F").arg(file).args(["-T", "-G", "--", alias]);
-    ask.stdin(Stdio::null());
-    ask
+/// The output of `ssh -G`: one setting per line, with its name in lower case.
+struct Settings(String);
+
+impl Settings {
+    /// Asks `ssh`, which connects to nothing. The error is its complaint.
+    fn of(arguments: &[String], host: &str) -> Result<Self, String> {
+        let ask = || {
+            // These are no pipes, because a program that `Match exec` leaves running would keep them open.
+            let (out, err) = (MemoryFile::new(b"")?, MemoryFile::new(b"")?);
+            let mut ssh = Command::new("ssh");
+            ssh.args(arguments).args(["-T", "-G", "--", host]);
+            ssh.stdout(out.file.try_clone()?)
+                .stderr(err.file.try_clone()?);
+            std::io::Result::Ok((ssh.stdin(Stdio::null()).status()?, out.text(), err.text()))
+        };
+        match ask().map_err(|e| e.to_string())? {
+            (status, text, _) if status.success() => Ok(Self(text)),
+            (status, _, complaint) if complaint.is_empty() => Err(status.to_string()),
+            (_, _, complaint) => Err(Vec::from_iter(complaint.lines().map(str::trim)).join("; ")),
+        }
+    }
+
+    fn all<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+        let value = move |line: &'a str| line.strip_prefix(name)?.strip_prefix(' ');
+        self.0.lines().filter_map(value).filter(|it| *it != "none")
+    }
+
+    fn get<'a>(&'a self, name: &'a str) -> Option<&'a str> {
+        self.all(name).next()
+    }
+
+    /// Returns the option that turns a setting off, if this release of `ssh` has the setting.
+    fn off(&self, name: &str, value: &str) -> Option<String> {
+        self.get(name).map(|_| format!("-o{name}={value}"))
+    }
+
+    /// Returns the options that name the host's keys and certificates in `home`, and then in the home of the account.
+    fn keys_in(&self, home: &Path, account: &Path) -> Vec<String> {
+        let mut options = Vec::new();
+        for name in ["identityfile", "certificatefile"] {
+            let in_home = self
+                .all(name)
+                .filter_map(|it| it.strip_prefix("~/").or(it.strip_prefix("%d/")));
+            for (rest, folder) in in_home.flat_map(|it| [(it, home), (it, account)]) {
+                // `ssh` complains of a missing file. Only it can fill in tokens.
+                if rest.contains(['%', '$']) || folder.join(rest).exists() {
+                    options.push(format!("-o{name}=\"{}/{rest}\"", escaped(folder)));
+                }
+            }
+        }
+        options
+    }
 }
 
-/// Returns the files in a `UserKnownHostsFile` list, or `None` if the list is OpenSSH's default pair of files. The default
-/// is ignored because OpenSSH takes the home directory from `/etc/passwd`, whereas schism uses `$HOME`.
-fn chosen_known_hosts(list: &str) -> Option<Vec<PathBuf>> {
-    default_home(list).is_none().then(|| paths(list))
+/// Returns the configuration in a home folder, followed by that of the system, which `ssh -F` alone would skip. The user's file is
+/// copied, because `ssh` includes no file of another user.
+fn config_in(home: &Path) -> Option<&'static MemoryFile> {
+    static COPY: OnceLock<Option<MemoryFile>> = OnceLock::new();
+    let copy = || {
+        let own = std::fs::read(home.join(".ssh/config")).ok()?;
+        MemoryFile::new(&[&own[..], b"\nHost *\nInclude /etc/ssh/ssh_config\n"].concat()).ok()
+    };
+    COPY.get_or_init(copy).as_ref()
 }
 
-/// Returns the home directory in a `UserKnownHostsFile` list, if the list is OpenSSH's default pair of files.
-fn default_home(list: &str) -> Option<&str> {
-    let (home, second) = list.split_once("/.ssh/known_hosts ")?;
-    (second.strip_suffix("/.ssh/known_hosts2") == Some(home)).then_some(home)
+/// Returns the option that sets a list of files.
+fn files_setting<'a>(name: &str, files: impl IntoIterator<Item = &'a PathBuf>) -> String {
+    let files = Vec::from_iter(files.into_iter().map(|it| format!("\"{}\"", escaped(it))));
+    format!("-o{name}={}", files.join(" "))
 }
 
-/// Returns the directory that OpenSSH puts in the place of `~`.
-fn account_home() -> Option<PathBuf> {
-    let said = ask(Path::new("/dev/null"), "localhost").output().ok()?;
-    let text = String::from_utf8_lossy(&said.stdout);
-    let mut lines = text.lines();
-    let list = lines.find_map(|line| line.strip_prefix("userknownhostsfile "))?;
-    default_home(list).map(PathBuf::from)
+/// Writes a path so that `ssh` takes it as it is, within double quotes.
+fn escaped(path: &Path) -> String {
+    let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    let text = path.to_string_lossy().replace('\\', r"\\");
+    text.replace('"', "\\\"").replace('%', "%%")
 }
 
-/// Adds to each file in the account's home directory the file of the same name in `home`. `ssh -G` has already replaced `~` by the
-/// former, but the configuration and the private keys come from the latter. The two differ after `sudo -E`, for example.
+/// Puts before each file in the account's home folder the file of the same name in `home`. `ssh -G` has already replaced `~`.
 fn in_both_homes(files: &[PathBuf], account: &Path, home: &Path) -> Vec<PathBuf> {
     let mut all = Vec::new();
     for file in files {
-        all.push(file.clone());
         if !file.starts_with(home)
             && let Ok(rest) = file.strip_prefix(account)
         {
             all.push(home.join(rest));
         }
+        all.push(file.clone());
     }
     all
 }
 
 /// Splits a list of files. `ssh -G` prints it without quotes, so words count as one path if together they name a file.
 fn paths(list: &str) -> Vec<PathBuf> {
-    if list.eq_ignore_ascii_case("none") {
-        return Vec::new();
-    }
-    let words: Vec<&str> = list.split(' ').collect();
+    let words: Vec<&str> = list.split_terminator(' ').collect();
     let path = |words: &[&str]| files::home(words.join(" ").into());
     let (mut paths, mut rest) = (Vec::new(), &words[..]);
     while !rest.is_empty() {
@@ -181,89 +245,9 @@ fn paths(list: &str) -> Vec<PathBuf> {
     paths
 }
 
-/// Returns the command that connects to an address through jump hosts. The last jump host connects to the address.
-fn through(jumps: &str, address: &str, port: &str, file: &Path) -> Vec<String> {
-    let (before, last) = match jumps.rsplit_once(',') {
-        Some((before, last)) => (Some(before), last),
-        None => (None, jumps),
-    };
-    let to = match address.contains(':') {
-        true => format!("[{address}]:{port}"),
-        false => format!("{address}:{port}"),
-    };
-    let file = file.display().to_string();
-    let mut words = vec!["ssh", "-F", &file, "-o", "BatchMode=yes", "-W", &to];
-    if let Some(before) = before {
-        words.extend(["-J", before]);
-    }
-    let last = match last.starts_with("ssh://") {
-        true => last.to_owned(),
-        false => format!("ssh://{last}"),
-    };
-    words.extend(["--", &last]);
-    words.into_iter().map(str::to_owned).collect()
-}
-
-/// Replaces each token by its value, from left to right.
-fn fill_in(text: &str, tokens: &[(&str, &str)]) -> String {
-    let mut out = String::new();
-    let mut rest = text;
-    while let Some(at) = rest.find('%') {
-        out.push_str(&rest[..at]);
-        rest = &rest[at..];
-        match tokens.iter().find(|(token, _)| rest.starts_with(token)) {
-            Some((token, value)) => {
-                out.push_str(value);
-                rest = &rest[token.len()..];
-            }
-            None => {
-                out.push('%');
-                rest = &rest[1..];
-            }
-        }
-    }
-    out + rest
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn read(text: &str) -> Host {
-        Host::read(text, "db1", Path::new("/h"), Path::new("/h/.ssh/config"))
-    }
-
-    #[test]
-    fn an_alias_has_its_address_port_user_and_keys() {
-        let host = read(
-            "host db1\nuser admin\nhostname 10.0.0.5\nport 2222\nidentitiesonly yes\nidentityfile ~/.ssh/db\n\
-             identityfile %d/keys/%h\nhostkeyalias real\nuserknownhostsfile /etc/known /etc/more\n\
-             globalknownhostsfile /etc/all\n",
-        );
-        let expected = Host {
-            address: Some("10.0.0.5".to_owned()),
-            port: Some(2222),
-            user: Some("admin".to_owned()),
-            keys: ["~/.ssh/db", "/h/keys/10.0.0.5"]
-                .map(PathBuf::from)
-                .to_vec(),
-            only_keys: true,
-            known_hosts: Some(vec!["/etc/known".into(), "/etc/more".into()]),
-            global_known_hosts: Some(vec!["/etc/all".into()]),
-            key_name: Some("real".to_owned()),
-            proxy: None,
-        };
-        assert_eq!(host, expected);
-    }
-
-    #[test]
-    fn only_the_default_files_of_host_keys_are_ignored() {
-        let file = |files: &str| read(&format!("userknownhostsfile {files}\n")).known_hosts;
-        assert_eq!(file("/root/.ssh/known_hosts /root/.ssh/known_hosts2"), None);
-        let chosen = "/srv/deploy/.ssh/known_hosts";
-        assert_eq!(file(chosen), Some(vec![PathBuf::from(chosen)]));
-        assert_eq!(file("none"), Some(Vec::new()));
-    }
 
     #[test]
     fn a_file_of_host_keys_may_have_spaces_in_its_path() {
@@ -279,24 +263,7 @@ mod tests {
         let files = ["/root/.ssh/lab", "/etc/known"].map(PathBuf::from);
         let both = |home: &str| in_both_homes(&files, Path::new("/root"), Path::new(home));
         assert_eq!(both("/root"), files);
-        let expected = ["/root/.ssh/lab", "/h/.ssh/lab", "/etc/known"];
+        let expected = ["/h/.ssh/lab", "/root/.ssh/lab", "/etc/known"];
         assert_eq!(both("/h"), expected.map(PathBuf::from));
-    }
-
-    #[test]
-    fn the_last_jump_host_opens_the_connection() {
-        let host = read("hostname fe80::5\nport 22\nproxyjump a,me@b:2200\n");
-        let words = host.proxy.unwrap().join(" ");
-        assert_eq!(
-            words,
-            "ssh -F /h/.ssh/config -o BatchMode=yes -W [fe80::5]:22 -J a -- ssh://me@b:2200"
-        );
-    }
-
-    #[test]
-    fn a_proxy_command_has_its_tokens_filled_in() {
-        let host = read("hostname 10.0.0.5\nport 23\nproxycommand nc -X 5%% %h %p %n %u\n");
-        let words = host.proxy.unwrap();
-        assert_eq!(words[2], "exec nc -X 5% 10.0.0.5 23 db1 %u");
     }
 }
