@@ -105,7 +105,7 @@ fn a_run_is_refused_if_its_checker_cannot_start() {
 
 #[test]
 #[ignore = "long"]
-fn an_accepted_code_hides_no_other_and_only_check_starts_the_copy() {
+fn an_accepted_code_hides_no_other_and_only_trust_starts_the_copy() {
     needs(&["python3"]);
     let shell = Shell::new();
     configure(&shell, "register+set-full", "set-full");
@@ -128,12 +128,10 @@ fn an_accepted_code_hides_no_other_and_only_check_starts_the_copy() {
     for command in [&["report", "latest"][..], &["index"], &["accept", "latest"]] {
         shell.schism(command).code(0);
     }
-    assert!(!started.exists());
-    assert_eq!(
-        verdict(&shell, &["latest"])["findings"][0]["code"],
-        "own/lost"
-    );
-    assert!(started.exists());
+    for (args, starts) in [(&["latest"][..], false), (&["latest", "--trust"], true)] {
+        assert_eq!(verdict(&shell, args)["findings"][0]["code"], "own/lost");
+        assert_eq!(started.exists(), starts);
+    }
     shell
         .schism(&["repro", "latest", "--tries", "1"])
         .code(1)

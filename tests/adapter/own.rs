@@ -112,7 +112,7 @@ fn calls_that_a_program_chooses_find_a_double_booking() {
 
 #[test]
 #[ignore = "needs python3"]
-fn a_run_is_judged_again_with_nothing_else_at_hand_and_only_check_starts_its_model() {
+fn a_run_is_judged_again_with_nothing_else_at_hand_and_only_trust_starts_its_model() {
     let shell = project(ADAPTER);
     let server = Server::start(&shell, "blind");
     shell.judged(&server.run(&["--time", "1s"])).code(1);
@@ -141,11 +141,22 @@ fn a_run_is_judged_again_with_nothing_else_at_hand_and_only_check_starts_its_mod
         .schism(&["export", run, "--to", "edn"])
         .code(0)
         .says(":book");
-    assert!(!started.exists());
-    other.schism(&["check", run]).code(1).says("model/seat.py");
-    assert!(started.exists());
+    other.schism(&["check", run]).code(1).says("--trust");
     other
         .schism(&["check", run, "--finding", "1", "--minimal"])
+        .code(1);
+    other.write("none.py", "");
+    other
+        .schism(&["check", run, "--checker", "none.py"])
+        .code(3);
+    assert!(!started.exists());
+    other
+        .schism(&["check", run, "--trust"])
+        .code(1)
+        .says("model/seat.py");
+    assert!(started.exists());
+    other
+        .schism(&["check", run, "--trust", "--finding", "1", "--minimal"])
         .code(1)
         .says("--model");
 }

@@ -1,7 +1,7 @@
 //! Lets a user's own program check a history. It gets the path of the history as a plain journal, and prints its
 //! [violations](checkers::own).
 //!
-//! A run records the program's [`Answer`]. Only the run itself and `schism check` start the program; all other commands take the record,
+//! A run records the program's [`Answer`]. Only the run itself and `schism check --trust` start the program; all other commands take the record,
 //! so that reading a folder from elsewhere executes nothing.
 
 mod verdict;
@@ -56,13 +56,26 @@ pub enum Source {
     Configured,
     /// The run's copy of that program.
     Copy,
-    /// A program that the user has named. For the other workloads of a run than this one, their copies.
+    /// A program that the user has named.
     Named {
         /// The program.
         program: PathBuf,
         /// The workload of the run; `None` for a history file.
         workload: Option<String>,
+        /// Whether the run's model and its other checkers are started, from their copies.
+        trusts: bool,
     },
+}
+
+impl Source {
+    /// Returns whether the programs of a run may be started.
+    pub fn starts_programs(&self) -> bool {
+        match self {
+            Self::Recorded => false,
+            Self::Configured | Self::Copy => true,
+            Self::Named { trusts, .. } => *trusts,
+        }
+    }
 }
 
 /// What a checker has said about a history.
@@ -117,7 +130,9 @@ pub(crate) fn of_run(dir: &Path, own: &Path, run: &RunRecord) -> Result<Option<A
         let journal = record::journal(own);
         Answer::ask(program, meta, |out| whole_lines(&journal, out))
     };
-    if let Source::Named { program, workload } = &run.checker
+    if let Source::Named {
+        program, workload, ..
+    } = &run.checker
         && workload.as_ref() == Some(&meta.workload)
     {
         return ask(program).map(Some);
@@ -131,14 +146,16 @@ pub(crate) fn of_run(dir: &Path, own: &Path, run: &RunRecord) -> Result<Option<A
     let recorded = std::fs::read(&file).ok();
     let recorded = recorded.and_then(|it| serde_json::from_slice::<Answer>(&it).ok());
     let answer = match (&run.checker, &recorded) {
-        (Source::Recorded | Source::Configured, Some(answer)) => answer.clone(),
-        (Source::Recorded, None) => Answer {
+        (Source::Copy | Source::Named { trusts: true, .. }, _) => {
+            ask(&copy(dir, &meta.workload, configured))?
+        }
+        (_, Some(answer)) => answer.clone(),
+        (Source::Configured, None) => ask(configured)?,
+        (_, None) => Answer {
             program: name_of(configured),
             failed: Some(Failed::Unasked),
             ..Answer::default()
         },
-        (Source::Configured, None) => ask(configured)?,
-        (Source::Copy | Source::Named { .. }, _) => ask(&copy(dir, &meta.workload, configured))?,
     };
     if recorded.is_none() && run.records_answer {
         // Without the file, later commands say that the checker was not asked.

@@ -330,6 +330,7 @@ impl<O: Codec> DynHistory for Opened<O> {
         if let Source::Named {
             program,
             workload: None,
+            ..
         } = &ask.circumstances.checker
             && ask.circumstances.judged.is_none()
         {

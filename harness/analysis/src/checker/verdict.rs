@@ -72,7 +72,7 @@ impl Answer {
             Failed::Unasked => cause(
                 "checker/not-run".to_owned(),
                 "the run has recorded no answer of it",
-                format!("{check} starts the run's copy of it"),
+                format!("{check} --trust starts the run's copy of it"),
             ),
         }
     }

@@ -12,7 +12,7 @@ use runner::store::RunDir;
 use serde::{Deserialize, Serialize};
 use workloads::own::{Declaration, OwnSettings, Roles};
 
-use crate::{DynWorkload, OwnModel, checker::Source, judge::RunRecord, record};
+use crate::{DynWorkload, OwnModel, judge::RunRecord, record};
 
 /// The file that describes the workload.
 const FILE: &str = "workload.json";
@@ -113,9 +113,9 @@ pub(crate) fn for_run(dir: &Path, run: &RunRecord) -> Result<&'static DynWorkloa
         }
         found => found?,
     };
-    match (&run.judged, &run.checker) {
-        (Some(_), _) | (_, Source::Recorded) => Ok(found),
-        (None, _) => found.with_kept_model(),
+    match run.judged.is_none() && run.checker.starts_programs() {
+        true => found.with_kept_model(),
+        false => Ok(found),
     }
 }
 
@@ -132,14 +132,16 @@ impl Checker<Anything> for Unasked {
     }
 
     fn limits(&self) -> &'static str {
-        "only `schism check` starts the model of a recorded run"
+        "only `schism check --trust` starts the model of a recorded run"
     }
 
     fn check(&self, _: &History<Anything>, _: Budget) -> Verdict {
         Verdict::Unknown(Cause {
             code: crate::own::FAILED.to_owned(),
-            text: "the run has no verdict of its model, and this command starts no program from a run's folder".to_owned(),
-            remedy: "use `schism check`, which starts the run's copy of the model".to_owned(),
+            text: "the run's model was not asked, because it is a program in the run's folder"
+                .to_owned(),
+            remedy: "use `schism check --trust`, which starts the run's copy of the model"
+                .to_owned(),
         })
     }
 }

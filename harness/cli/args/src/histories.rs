@@ -37,9 +37,12 @@ pub struct CheckArgs {
     )]
     pub model: Option<String>,
     /// Your own checker: a program that gets the path of the history, and prints its violations. It judges a file alone,
-    /// unless --workload or --model is given too. For a run, it takes the place of the run's copy of its checker.
+    /// unless --workload or --model is given too. For a run, it takes the place of the run's own checker.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["certify", "verify"])]
     pub checker: Option<PathBuf>,
+    /// Execute the copies of your model and checker in the run's folder. Without this, their recorded verdicts count.
+    #[arg(long)]
+    pub trust: bool,
     /// Consistency level that the system promises: linearizable, serializable, snapshot-isolation, exactly-once …
     #[arg(long, value_name = "LEVEL", help_heading = "Files")]
     pub expect: Option<String>,

@@ -60,6 +60,13 @@ pub(super) fn minimal(
         terminal.say(&format!("{to} has the calls that your checker names; whether they alone show the violation is up to it\n"));
         return Ok(());
     }
+    if subject.kept_model().is_some() && args.is_some_and(|it| !it.trust) {
+        let to = to.display();
+        terminal.say(&format!(
+            "{to} has the calls of the finding; with --trust, the run's model checks them again\n"
+        ));
+        return Ok(());
+    }
     // What was written to a device or a pipe cannot be read back. So a temporary copy is checked instead.
     let copy = match to.is_file() {
         true => None,

@@ -36,11 +36,12 @@ pub(super) fn of_file(args: &CheckArgs) -> Source {
     let named = |program| Source::Named {
         program,
         workload: None,
+        trusts: true,
     };
     args.checker.clone().map(named).unwrap_or_default()
 }
 
-/// Returns the checkers of a run, and names the programs that come from its folder.
+/// Returns the checkers of a run, and says whether the programs in its folder are started.
 pub(super) fn of_run(
     dir: &RunDir,
     args: &CheckArgs,
@@ -65,28 +66,35 @@ pub(super) fn of_run(
             )));
         }
     };
-    for name in &names {
-        if let Some(model) = together::model(dir.path(), &meta, name) {
-            let model = inert(&model.display().to_string(), 500);
-            terminal.say(&format!("starting the run's model {model}\n"));
-        }
-    }
-    for it in meta
+    let models = names
+        .iter()
+        .filter_map(|it| together::model(dir.path(), &meta, it));
+    let others = meta
         .workloads
         .iter()
-        .filter(|it| Some(&*it.name) != workload)
-    {
-        if let Some(program) = &it.checker {
-            let copy = checker::copy(dir.path(), &it.name, program.as_ref());
-            let copy = inert(&copy.display().to_string(), 500);
-            terminal.say(&format!("starting the run's checker {copy}\n"));
-        }
+        .filter(|it| Some(&*it.name) != workload);
+    let checkers = others.filter_map(|it| {
+        Some(checker::copy(
+            dir.path(),
+            &it.name,
+            it.checker.as_ref()?.as_ref(),
+        ))
+    });
+    for program in models.chain(checkers) {
+        let program = inert(&program.display().to_string(), 500);
+        terminal.say(&match args.trust {
+            true => format!("starting {program}\n"),
+            false if args.checker.is_some() => format!("only --trust starts {program}\n"),
+            false => format!("using the recorded verdict; --trust judges again with {program}\n"),
+        });
     }
     Ok(match args.checker.clone() {
         Some(program) => Source::Named {
             program,
             workload: workload.map(str::to_owned),
+            trusts: args.trust,
         },
-        None => Source::Copy,
+        None if args.trust => Source::Copy,
+        None => Source::Recorded,
     })
 }

@@ -133,7 +133,7 @@ fn parts(
             health: Health::read(dir.path())?,
             focus,
             checker: checker.clone(),
-            records_answer: is_over && !matches!(checker, Source::Recorded),
+            records_answer: is_over && checker.starts_programs(),
             ..RunRecord::default()
         },
         found,
