@@ -191,10 +191,10 @@ impl Page<'_> {
         let root = remote.run(&Command::new(["true"]).root().idempotent());
         match &root {
             Ok(_) => self.good(node, "root"),
-            Err(e) => self.bad(
-                &format!("{node}: no root access: {e}"),
-                "log in as root, or give the user passwordless sudo",
-            ),
+            Err(control::Error::Sudo { reason, .. }) => {
+                self.bad(&format!("{node}: no root access"), reason)
+            }
+            Err(e) => self.bad(&format!("{node}: no root access"), &e.to_string()),
         }
         let has = |program: &str| needs::is_on(remote, program);
         match ["nft", "iptables"].into_iter().find(|filter| has(filter)) {
