@@ -261,7 +261,7 @@ mod tests {
             host: host.to_owned(),
             port,
             user: owned(user),
-            ..Self::default()
+            ..NodeSpec::default()
         }
     }
 

@@ -43,8 +43,10 @@ struct Wrong {
     refusal: Refusal,
 }
 
+type OfServer = Arc<Mutex<Vec<Wrong>>>;
+
 /// The wrong passwords, by the server that a connection meets first.
-static WRONG: Mutex<BTreeMap<String, Arc<Mutex<Vec<Wrong>>>>> = Mutex::new(BTreeMap::new());
+static WRONG: Mutex<BTreeMap<String, OfServer>> = Mutex::new(BTreeMap::new());
 
 /// A session that is logged in.
 pub(super) struct Session {

@@ -66,10 +66,15 @@ impl Master {
 
     fn try_start(to: &Endpoint, how: &OpenSsh) -> io::Result<Result<Self, Refusal>> {
         let (log, stderr) = (MemoryFile::new(b"")?, MemoryFile::new(b"")?);
-        let (folder, mut askpass) = (tempfile::tempdir()?, Askpass::new()?);
+        let mut askpass = Askpass::new()?;
+        // Only a name, which is removed on return. `ssh` creates the socket once it has logged in.
+        let name = tempfile::Builder::new()
+            .prefix("schism-ssh-")
+            .make(|_| Ok(()))?;
         // The folder's own path may be too long for a socket.
-        let opened = File::open(folder.path())?;
-        let socket = format!("{}/socket", path_of(&opened)?);
+        let folder = File::open(std::env::temp_dir())?;
+        let file = name.path().file_name().unwrap_or_default().display();
+        let socket = format!("{}/{file}", path_of(&folder)?);
         let process = Process::start(
             command(to, how)
                 .args(["-N", "-S", &socket, "-E", log.path()])
@@ -98,13 +103,19 @@ impl Master {
                 return Ok(Err(attempt.refusal()));
             }
         }
-        let socket = rustix::fs::open(&socket, OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
+        let flags = OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+        let socket = rustix::fs::open(&socket, flags, Mode::empty())?;
+        if rustix::fs::fstat(&socket)?.st_uid != rustix::process::geteuid().as_raw() {
+            return Err(io::Error::other(
+                "another user has taken the name of its socket",
+            ));
+        }
         Ok(Ok(Self {
             _process: process,
             log,
             has_used_passphrase: askpass.asked.iter().any(|it| it.key().is_some()),
             socket: path_of(&socket)?,
-            _files: (socket, opened),
+            _files: (socket, folder),
         }))
     }
 
