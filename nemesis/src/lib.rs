@@ -59,7 +59,10 @@ pub use inject::{
 };
 pub use kinds::{FaultSpec, Kind};
 pub use moment::Cue;
-pub use net::{Addresses, BadRate, Fence, Filter, Method, NoFilter, PacketFilter, Shaper, detect};
+pub use net::{
+    Addresses, BadRate, Fence, Filter, HostNetwork, Method, NoFilter, PacketFilter, Shaper, detect,
+    reach::{DISCARD, reached},
+};
 pub use op::{Awaited, Conditions, Nemesis, NemesisOp, NemesisResult, Trigger, TriggeredFault};
 pub use overlap::ExclusiveResource;
 pub use plan::{

@@ -26,11 +26,11 @@ pub struct Capabilities {
     pub helper: BTreeMap<String, String>,
     /// The nodes whose processes will be started with libfaketime, each with the reason.
     pub faketime: BTreeMap<String, Faketime>,
+    /// See [`Cluster::forwarded`].
+    pub forwarded: BTreeMap<String, (String, u16)>,
     /// The files that were copied to the nodes. They are removed when the last clone of this value is dropped.
     pub uploads: Arc<Uploads>,
 }
-
-impl Capabilities {}
 
 /// The reason for starting the processes of a node with libfaketime.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -70,7 +70,7 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// The port to which probes connect to test a link. It is the SSH port, since SSH listens on every node.
+/// The port to which probes connect to test a link in a lab or between containers. On hosts, schism looks for an open one.
 pub(crate) const PROBE_PORT: u16 = 22;
 
 /// Checks whether all faults are possible on this cluster with this system, and finds the tools to inject them. On failure,
@@ -84,7 +84,10 @@ pub fn preflight(
     let mut refused = Vec::new();
     let mut left_out = Vec::new();
     let mut possible = Vec::new();
-    let mut capabilities = Capabilities::default();
+    let mut capabilities = Capabilities {
+        forwarded: cluster.forwarded.clone(),
+        ..Capabilities::default()
+    };
     for track in &faults.0 {
         let check = |case: &mut Case<'_>| track.fault.fault().check(case);
         let against = Case::examine(
@@ -499,8 +502,10 @@ impl Case<'_> {
             return;
         }
         match net::detect(self.cluster, PROBE_PORT) {
-            Ok(filter) => {
-                self.probes(&filter);
+            Ok(mut filter) => {
+                for (why, instead) in filter.find_open_ports(self.cluster, self.system) {
+                    self.refuse(why, instead);
+                }
                 self.capabilities.net = Some(Arc::new(filter));
             }
             Err(none) => {
@@ -543,31 +548,6 @@ impl Case<'_> {
                     self.refuse(format!("{node}: {why}"), instead);
                 }
             }
-        }
-    }
-
-    /// Checks that each node can reach the next node while all links are still intact. A cut is later confirmed by a failed
-    /// attempt to connect. That failure would prove nothing if connecting had never worked.
-    fn probes(&mut self, net: &dyn Net) {
-        let nodes = self.cluster.nodes();
-        let size = nodes.len();
-        let answers = self.cluster.on_each(nodes, |node, remote| {
-            let at = nodes.iter().position(|n| n == node).unwrap_or_default();
-            let next = &nodes[(at + 1) % size];
-            let probe: Command = net.reaches(node, next).deadline(Duration::from_secs(5));
-            let reached = remote.exec(&probe)?.success();
-            Ok((!reached).then(|| format!("{node} does not reach {next} on port {PROBE_PORT}")))
-        });
-        for answer in answers {
-            let why = match answer {
-                Ok(None) => continue,
-                Ok(Some(why)) => why,
-                Err(error) => error.to_string(),
-            };
-            self.refuse(
-                format!("{why}, so a probe could not confirm a cut"),
-                format!("let the nodes reach each other on TCP port {PROBE_PORT}"),
-            );
         }
     }
 }

@@ -267,7 +267,7 @@ nft 'table ip published { chain in { type nat hook prerouting priority dstnat; t
         assert!(!world.reaches(&store, 2, 1), "{filter}");
         assert!(world.reaches(&ssh, 2, 1), "{filter}: only 7000 is cut");
         let said = world.run(2, &both);
-        assert_eq!(said, "port 22 answers", "{filter}");
+        assert_eq!(said, format!("{} answers at port 22", four(1)), "{filter}");
 
         let clients = Peer::Clients {
             addresses: vec![four(100)],

@@ -19,6 +19,10 @@ pub struct Cluster {
     /// The addresses from which our clients reach the nodes. A partition between nodes and clients applies to these
     /// addresses. The list is empty if the addresses are not known.
     pub control_addresses: Vec<String>,
+    /// Whether the nodes are the user's hosts, whose firewalls may close any port.
+    pub has_firewalls: bool,
+    /// The hosts and ports that clients call in place of the nodes' own, such as forwarded ports, by the name of the node.
+    pub forwarded: BTreeMap<String, (String, u16)>,
     /// Addresses of the nodes that only the user knows, by the name of the node.
     further_addresses: BTreeMap<String, Vec<IpAddr>>,
     boot: Duration,
@@ -38,6 +42,8 @@ impl Cluster {
             nodes,
             remotes,
             control_addresses,
+            has_firewalls: false,
+            forwarded: BTreeMap::new(),
             further_addresses: BTreeMap::new(),
             boot: Duration::from_secs(120),
         }
@@ -549,6 +555,10 @@ pub trait Net: Send + Sync {
     /// Returns a command that checks whether `node` reaches `to`. The command runs on `node`, sends something that `to` must
     /// answer, and exits with zero only if the answer comes within a second.
     fn reaches(&self, node: &Node, to: &Node) -> Command;
+    /// Returns a command like [`reaches`](Self::reaches) that uses none of these ports. Returns `None` if no other is known to be open.
+    fn reaches_beside(&self, node: &Node, to: &Node, _ports: &[u16]) -> Option<Command> {
+        Some(self.reaches(node, to))
+    }
     /// Returns a command that checks whether `node` reaches `to` at a TCP port. A refused connection counts as an answer.
     /// In other respects, the command works like [`reaches`](Self::reaches). Returns `None` if the links have no ports.
     fn reaches_port(&self, _node: &Node, _to: &Node, _port: u16) -> Option<Command> {

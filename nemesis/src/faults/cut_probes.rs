@@ -8,16 +8,13 @@ use rand_pcg::Pcg64;
 
 use super::shapes::AssignedShape;
 use crate::{
-    PROBE_PORT,
+    DISCARD,
     plan::{Action, Ask, CLIENTS, Expect, Probe, Role, View},
 };
 
 /// The limit on the number of probes. It applies separately to cut links and to working links. In a large cluster, probing all
 /// links could take longer than the fault lasts.
 const MOST_PROBES: usize = 30;
-
-/// The port of the discard protocol (RFC 863). No program should read the packets that a probe sends there.
-const DISCARD: u16 = 9;
 
 /// Returns the nodes whose processes must be running for a probe between `nodes` to get an answer. The result is all of `nodes`
 /// in two cases: if the system under test cuts links inside its own processes, or if any node of the cluster is a container.
@@ -41,7 +38,7 @@ pub(super) fn needs(view: &View<'_>, nodes: &[&Node]) -> Vec<String> {
 /// In these cases, the attempt only serves to send packets, and the proof is the number of packets that the receiver has dropped.
 ///
 /// A cut may be limited to some ports or to one protocol. The attempt then uses the first of those ports, or that protocol. If
-/// the cut spares TCP at `PROBE_PORT`, another probe checks that the link still works at that port.
+/// the cut spares a TCP port that is known to be open, another probe checks that the link still works at that port.
 #[expect(
     clippy::too_many_arguments,
     reason = "the probes depend on all parts of the plan"
@@ -63,7 +60,8 @@ pub(super) fn probes(
     let mut inside = Vec::new();
     let other = manner.protocol.filter(|by| *by != Protocol::Tcp);
     let silent = !manner.reject && other.is_none();
-    let mut counted = manner.reject;
+    let forwarded = |node: &Node| view.capabilities.forwarded.get(&node.name).cloned();
+    let mut counted = manner.reject || isolated.iter().any(|it| forwarded(it).is_some());
     let try_cut = |from: &Node, to: &Node| {
         let port = manner.ports.first();
         if let Some(by) = other {
@@ -77,7 +75,7 @@ pub(super) fn probes(
             // Also try the port that serves clients. Packets to that port may take another route, such as into a container, and
             // the cut must stop them too.
             None => match (view.client_port)(to) {
-                0 | PROBE_PORT => None,
+                0 => None,
                 port => net.crosses(from, to, port),
             },
         };
@@ -111,10 +109,12 @@ pub(super) fn probes(
                 inside.push(probe(role, net.reaches(from, to), during));
             } else {
                 across.push(probe(role, try_cut(from, to), during));
-                let spared = !manner.ports.is_empty() && !manner.ports.contains(&PROBE_PORT);
-                if spared || other.is_some() {
-                    inside.push(probe(Role::Inside, net.reaches(from, to), Expect::Succeeds));
-                }
+                let spared = match (other, &manner.ports[..]) {
+                    (Some(_), _) => Some(net.reaches(from, to)),
+                    (None, []) => None,
+                    (None, ports) => net.reaches_beside(from, to, ports),
+                };
+                inside.extend(spared.map(|it| probe(Role::Inside, it, Expect::Succeeds)));
             }
         }
     }
@@ -155,19 +155,18 @@ pub(super) fn probes(
     if !view.own_links {
         // If the cut rejects packets, a refused connection proves nothing: the refusal may come from the packet filter, or from a
         // node that is still reachable. The proof is then the number of packets that the node has dropped.
-        let during = if manner.reject {
-            Expect::Anything
-        } else {
-            Expect::Fails
-        };
+        // A forwarded port accepts a connection before it knows whether the node does, so the same holds for it.
         for node in isolated {
+            let during = match manner.reject || forwarded(node).is_some() {
+                true => Expect::Anything,
+                false => Expect::Fails,
+            };
+            let (address, port) =
+                forwarded(node).unwrap_or_else(|| (node.address.clone(), (view.client_port)(node)));
             all.push(Probe {
                 role: Role::Client,
-                ask: Ask::Connect {
-                    address: node.address.clone(),
-                    port: (view.client_port)(node),
-                },
-                during: during.clone(),
+                ask: Ask::Connect { address, port },
+                during,
                 after: Expect::Succeeds,
                 link: Some((CLIENTS.into(), node.name.clone())),
                 needs: Vec::new(),

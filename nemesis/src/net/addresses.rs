@@ -14,10 +14,8 @@ use std::{
 
 use control::{Cluster, Command, Node};
 
+use super::host::{HostNetwork, is_usable};
 use crate::faults::hosts;
-
-/// Prints the addresses of a node. Not every node has `ip`.
-const OWN: &str = "grep -B 1 '/32 host LOCAL' /proc/net/fib_trie; cat /proc/net/if_inet6";
 
 /// The addresses of each name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -25,6 +23,8 @@ pub struct Addresses {
     named: BTreeMap<String, Vec<IpAddr>>,
     /// The other addresses of each node, by the name of the node.
     further: BTreeMap<String, Vec<IpAddr>>,
+    /// The address from which each node sees schism's login come, by the name of the node.
+    logins: BTreeMap<String, IpAddr>,
 }
 
 impl Addresses {
@@ -32,7 +32,7 @@ impl Addresses {
     pub fn known(addresses: BTreeMap<String, Vec<IpAddr>>) -> Self {
         Self {
             named: addresses,
-            further: BTreeMap::new(),
+            ..Self::default()
         }
     }
 
@@ -51,7 +51,7 @@ impl Addresses {
                     found
                         .entry(name.clone())
                         .or_default()
-                        .extend(here.into_iter().flatten().map(|a| a.ip()).filter(usable));
+                        .extend(here.into_iter().flatten().map(|a| a.ip()).filter(is_usable));
                     names.push(name.clone());
                 }
             }
@@ -76,15 +76,39 @@ impl Addresses {
         }
         let taken = BTreeSet::from_iter(found.values().flatten().copied());
         let listed = |(name, ips)| (name, Vec::from_iter(ips));
+        // The engine knows the addresses of a container. If a node does not answer, the check of the servers' traffic shows what is missing.
+        let own = cluster.on_each(cluster.nodes(), |_, remote| match remote.container() {
+            Some(_) => Ok(HostNetwork::default()),
+            None => HostNetwork::of(remote),
+        });
+        let own = Vec::from_iter(own.into_iter().map(Result::unwrap_or_default));
+        let login = |(node, own): (&Node, &HostNetwork)| Some((node.name.clone(), own.login_from?));
         Self {
             named: found.into_iter().map(listed).collect(),
-            further: further(cluster, &taken),
+            further: further(cluster, &own, &taken),
+            logins: cluster.nodes().iter().zip(&own).filter_map(login).collect(),
         }
     }
 
     /// Returns the addresses of a name.
     pub(crate) fn of(&self, name: &str) -> &[IpAddr] {
         self.named.get(name).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the addresses of clients with these names. Those that were seen only after the servers' start are no names, but addresses.
+    pub(crate) fn of_clients(&self, names: &[String]) -> Vec<IpAddr> {
+        let of = |name: &String| {
+            name.parse()
+                .map_or_else(|_| self.of(name).to_vec(), |ip| vec![ip])
+        };
+        names.iter().flat_map(of).collect()
+    }
+
+    /// Returns whether schism's login to a node comes from the host of another.
+    pub(super) fn is_behind(&self, node: &Node, other: &Node) -> bool {
+        let is_theirs =
+            |ip| self.of(&other.address).contains(ip) || self.further(other).contains(ip);
+        node.address != other.address && self.logins.get(&node.name).is_some_and(is_theirs)
     }
 
     /// Returns the addresses that a node has besides those of its name.
@@ -94,14 +118,11 @@ impl Addresses {
 }
 
 /// Finds the addresses that belong to only one host each, and are not `taken`. Adds those that the user has named.
-fn further(cluster: &Cluster, taken: &BTreeSet<IpAddr>) -> BTreeMap<String, Vec<IpAddr>> {
-    let ask = Command::script::<&str>(OWN, []).idempotent();
-    // The engine knows the addresses of a container. If a node does not answer, the check of the servers' traffic shows what is missing.
-    let own = cluster.on_each(cluster.nodes(), |_, remote| match remote.container() {
-        Some(_) => Ok(BTreeSet::new()),
-        None => Ok(own(&remote.exec(&ask)?.text())),
-    });
-    let own = Vec::from_iter(own.into_iter().map(Result::unwrap_or_default));
+fn further(
+    cluster: &Cluster,
+    own: &[HostNetwork],
+    taken: &BTreeSet<IpAddr>,
+) -> BTreeMap<String, Vec<IpAddr>> {
     let host = |node: &Node| {
         hosts::first_on_host(cluster, node)
             .unwrap_or(node)
@@ -112,12 +133,12 @@ fn further(cluster: &Cluster, taken: &BTreeSet<IpAddr>) -> BTreeMap<String, Vec<
         let having = cluster
             .nodes()
             .iter()
-            .zip(&own)
-            .filter(|it| it.1.contains(*ip));
+            .zip(own)
+            .filter(|it| it.1.addresses.contains(*ip));
         BTreeSet::from_iter(having.map(|it| host(it.0))).len() == 1
     };
-    let of_node = |(node, own): (&Node, &BTreeSet<IpAddr>)| {
-        let all = own.iter().filter(is_unique);
+    let of_node = |(node, own): (&Node, &HostNetwork)| {
+        let all = own.addresses.iter().filter(is_unique);
         let mates = cluster.nodes().iter().filter(|it| host(it) == host(node));
         let all = BTreeSet::from_iter(
             all.chain(mates.flat_map(|it| cluster.further_addresses(it)))
@@ -125,24 +146,7 @@ fn further(cluster: &Cluster, taken: &BTreeSet<IpAddr>) -> BTreeMap<String, Vec<
         );
         (node.name.clone(), Vec::from_iter(&all - taken))
     };
-    cluster.nodes().iter().zip(&own).map(of_node).collect()
-}
-
-/// Reads what [`OWN`] prints.
-fn own(text: &str) -> BTreeSet<IpAddr> {
-    let address = |line: &str| match line.trim().strip_prefix("|-- ") {
-        Some(four) => four.parse().ok(),
-        None => {
-            let six = line.split(' ').next().filter(|hex| hex.len() == 32)?;
-            Some(u128::from_str_radix(six, 16).ok()?.to_be_bytes().into())
-        }
-    };
-    let is_local = |ip: &IpAddr| match ip {
-        IpAddr::V4(ip) => ip.is_link_local(),
-        IpAddr::V6(ip) => ip.is_unicast_link_local(),
-    };
-    let all = text.lines().filter_map(address);
-    all.filter(|ip| usable(ip) && !is_local(ip)).collect()
+    cluster.nodes().iter().zip(own).map(of_node).collect()
 }
 
 fn parse(stdout: &[u8]) -> Vec<(String, IpAddr)> {
@@ -150,27 +154,13 @@ fn parse(stdout: &[u8]) -> Vec<(String, IpAddr)> {
         .lines()
         .filter_map(|line| line.split_once('\t'))
         .filter_map(|(name, ip)| Some((name.to_owned(), ip.parse().ok()?)))
-        .filter(|(_, ip)| usable(ip))
+        .filter(|(_, ip)| is_usable(ip))
         .collect()
-}
-
-fn usable(ip: &IpAddr) -> bool {
-    !ip.is_loopback() && !ip.is_unspecified()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_node_has_the_addresses_of_all_its_cards_except_local_ones() {
-        let said = "     |-- 10.77.1.11\n        /32 host LOCAL\n--\n     |-- 127.0.0.1\n        /32 host LOCAL\n\
-                    fd770001000000000000000000000011 03 40 00 80     eth1\n\
-                    fe80000000000000505400fffe770101 03 40 20 80     eth1\n\
-                    00000000000000000000000000000001 01 80 10 80       lo\n";
-        let meant = ["10.77.1.11", "fd77:1::11"].map(|it| it.parse().unwrap());
-        assert_eq!(own(said), meant.into());
-    }
 
     #[test]
     fn loopback_and_nonsense_from_a_node_are_left_out() {

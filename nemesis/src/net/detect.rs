@@ -133,7 +133,7 @@ pub(in crate::net) fn unusable(cluster: &Cluster, addresses: &Addresses) -> Vec<
                     "{} is not an address that other nodes can be cut off from",
                     node.address
                 ),
-                "give the node's address in the network that it shares with the others",
+                "name its address in the network that it shares with the others, in cluster.addresses",
             ));
             continue;
         }
@@ -157,6 +157,15 @@ pub(in crate::net) fn unusable(cluster: &Cluster, addresses: &Addresses) -> Vec<
             refused.push(refuse(
                 "schism runs on this node: cutting it off from the others would cut schism's own SSH connections".into(),
                 "run schism on a machine that is not a node",
+            ));
+        } else if let Some(behind) = cluster
+            .nodes()
+            .iter()
+            .find(|it| addresses.is_behind(it, node))
+        {
+            refused.push(refuse(
+                format!("schism logs in to {behind} through it, so a fault on their link would hit schism's own SSH connections"),
+                "use a jump host that is not a node, or only faults that leave the network alone",
             ));
         }
     }

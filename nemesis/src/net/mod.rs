@@ -11,9 +11,11 @@ mod containers;
 mod detect;
 mod fence;
 mod flap;
+mod host;
 mod iptables;
 mod nft;
-mod reach;
+mod open_ports;
+pub(crate) mod reach;
 mod shape;
 pub(crate) mod traffic;
 
@@ -25,6 +27,7 @@ use control::{Cluster, Command, Container, Manner, Net, Node, Peer, Protocol};
 pub use detect::{Filter, NoFilter, detect};
 pub use fence::Fence;
 pub(crate) use flap::{Flapping, flapping};
+pub use host::HostNetwork;
 pub use shape::{BadRate, Method, Shaper};
 pub(crate) use shape::{Distribution, Effect, Layer, Rate, detect_shaper};
 
@@ -34,6 +37,8 @@ pub struct PacketFilter {
     filters: BTreeMap<String, Filter>,
     addresses: Addresses,
     probe_port: u16,
+    /// The ports that take the place of `probe_port`, by the name of the called node.
+    open_ports: BTreeMap<String, Vec<u16>>,
     means: String,
     containers: Containers,
     /// How long a probe waits for an answer.
@@ -151,8 +156,8 @@ impl Only {
 }
 
 impl PacketFilter {
-    /// Returns the packet filters of the nodes. Probes will try to reach the nodes at the TCP port `probe_port`, so a server such
-    /// as sshd should listen there.
+    /// Returns the packet filters of the nodes. Probes will try to reach the nodes at the TCP port `probe_port`, until other ports
+    /// are found to be open.
     pub fn new(filters: BTreeMap<String, Filter>, addresses: Addresses, probe_port: u16) -> Self {
         let mut kinds: Vec<_> = filters.values().collect();
         kinds.sort();
@@ -169,6 +174,7 @@ impl PacketFilter {
             filters,
             addresses,
             probe_port,
+            open_ports: BTreeMap::new(),
             means,
             containers: Containers::default(),
             wait: reach::wait(Duration::ZERO),
@@ -186,6 +192,12 @@ impl PacketFilter {
     fn probe(&self, node: &Node, to: &Node, ports: &[u16]) -> Command {
         let to = self.containers.named(to, &self.addresses);
         self.at(node, reach::tcp(&to, ports, self.wait))
+    }
+
+    /// Returns the ports at which a node answers while its links are intact.
+    fn probe_ports(&self, node: &Node) -> &[u16] {
+        let found = self.open_ports.get(&node.name);
+        found.map_or(std::slice::from_ref(&self.probe_port), Vec::as_slice)
     }
 
     /// Wraps a command so that it runs in the node's network namespace. Only containers need this, because a container does not
@@ -224,12 +236,11 @@ impl PacketFilter {
                 Peer::Node(node) => (self.addresses(node), Only::of(manner)),
                 Peer::Clients { addresses, port } => {
                     let port = at.map_or(*port, |container| container.inside(*port));
-                    let addresses = addresses.iter().flat_map(|name| self.addresses.of(name));
                     let only = [
                         Only::To(Protocol::Tcp, port),
                         Only::Published(Protocol::Tcp, port),
                     ];
-                    (addresses.copied().collect(), only.to_vec())
+                    (self.addresses.of_clients(addresses), only.to_vec())
                 }
             };
             for ip in &addresses {
@@ -282,14 +293,23 @@ impl Net for PacketFilter {
         }
     }
     fn reaches(&self, node: &Node, to: &Node) -> Command {
-        self.probe(node, to, &[self.probe_port])
+        self.probe(node, to, self.probe_ports(to))
+    }
+    fn reaches_beside(&self, node: &Node, to: &Node, cut: &[u16]) -> Option<Command> {
+        let mut ports = self.probe_ports(to).to_vec();
+        ports.retain(|it| !cut.contains(it));
+        (!ports.is_empty()).then(|| self.probe(node, to, &ports))
     }
     fn reaches_port(&self, node: &Node, to: &Node, port: u16) -> Option<Command> {
         let port = self.containers.inside(to, port);
         Some(self.probe(node, to, &[port]))
     }
     fn crosses(&self, node: &Node, to: &Node, port: u16) -> Option<Command> {
-        let ports = [self.probe_port, self.containers.inside(to, port)];
+        let (mut ports, port) = (
+            self.probe_ports(to).to_vec(),
+            self.containers.inside(to, port),
+        );
+        ports.extend((!ports.contains(&port)).then_some(port));
         Some(self.probe(node, to, &ports))
     }
     fn sends(&self, node: &Node, to: &Node, by: Protocol, port: u16) -> Option<Command> {

@@ -2,9 +2,15 @@
 //! that uses bash, nc, python3 or perl, whichever the node has. If the node has none of them, the script uses ping. A refused
 //! connection counts as success, because the refusal proves that the link works.
 
-use std::{net::IpAddr, time::Duration};
+use std::{
+    net::{IpAddr, SocketAddr},
+    time::Duration,
+};
 
-use control::{Command, Protocol};
+use control::{Command, Error, Protocol, Remote};
+
+/// The port of the discard protocol (RFC 863). No program should listen there.
+pub const DISCARD: u16 = 9;
 
 /// A script that tries to connect to every address at every port, all at the same time. `$1` has the ports, separated by commas,
 /// and the remaining arguments are the addresses. The script succeeds if at least one attempt gets an answer within `$wait` seconds.
@@ -43,7 +49,7 @@ pids=
 IFS=,
 for port in $ports; do
     unset IFS
-    for address; do { try "$address" && echo "port $port answers"; } & pids="$pids $!"; done
+    for address; do { try "$address" && echo "$address answers at port $port"; } & pids="$pids $!"; done
 done
 reached=1
 for pid in $pids; do wait "$pid" && reached=0; done
@@ -62,6 +68,21 @@ pub(super) fn tcp(to: &[IpAddr], ports: &[u16], wait: Duration) -> Command {
     Command::script(&script, std::iter::once(ports.join(",")).chain(to))
         .idempotent()
         .deadline(Duration::from_secs(5))
+}
+
+/// Reads who has answered a probe.
+pub(super) fn answers(said: &str) -> Vec<SocketAddr> {
+    let read = |line: &str| {
+        let (address, port) = line.split_once(" answers at port ")?;
+        Some(SocketAddr::new(address.parse().ok()?, port.parse().ok()?))
+    };
+    said.lines().filter_map(read).collect()
+}
+
+/// Returns those of these addresses that answer a host at any of these ports.
+pub fn reached(from: &dyn Remote, to: &[IpAddr], ports: &[u16]) -> Result<Vec<IpAddr>, Error> {
+    let said = from.exec(&tcp(to, ports, wait(from.slack())))?.text();
+    Ok(answers(&said).iter().map(SocketAddr::ip).collect())
 }
 
 /// A script that sends packets to each address. Its arguments are `PROTOCOL PORT ADDRESS…`. Only the receiver can tell whether
