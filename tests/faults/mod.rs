@@ -16,6 +16,7 @@ mod deaths;
 mod disks;
 mod doctor;
 mod episodes;
+mod gates;
 mod health;
 mod installs;
 mod leases;

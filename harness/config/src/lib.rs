@@ -256,7 +256,7 @@ pub struct ClusterConfig {
     pub lease: Time,
     /// How long a host may take to boot after the fault power; default: 2m.
     pub boot: Option<Time>,
-    /// Further addresses of nodes, which faults of the network then cover too: `{ n1: [10.1.0.1] }`.
+    /// Further addresses of nodes, which faults of the network then cover too: `{ n1: [10.1.0.1] }`. A host behind a forwarded port is called there.
     pub addresses: BTreeMap<String, Vec<IpAddr>>,
     /// True if this is a further lab of a run, which only one thread uses.
     #[serde(skip)]
@@ -458,11 +458,13 @@ impl Config {
         if let Some(why) = supervised.and_then(|it| it.mistake(self)) {
             return bad("cluster.supervised", why);
         }
-        if !self.target.at.is_empty() && !self.nodes.takes_only_calls && supervised.is_none() {
+        let is_forwarded = self.nodes.hosts > 0 && registry::is_adapter(&self.target.adapter);
+        let takes_at = self.nodes.takes_only_calls || supervised.is_some() || is_forwarded;
+        if !self.target.at.is_empty() && !takes_at {
             return bad(
                 "target.at",
                 "applies only to nodes that are already running, so it cannot be combined with the nodes in `cluster`, \
-                 unless cluster.supervised is set"
+                 unless cluster.supervised is set, or the target is an adapter on hosts"
                     .to_owned(),
             );
         }

@@ -85,6 +85,18 @@ impl Cluster {
             .partition_point(|it| self.layout.serves_clients(&it.name))]
     }
 
+    /// Returns the [`members`](Self::members), each with the address that clients call.
+    pub fn called(&self) -> Vec<Node> {
+        let called = |it: &Node| Node::new(&it.name, self.called_at(it, 0).0);
+        self.members().iter().map(called).collect()
+    }
+
+    /// Returns the host and the port that clients call to reach a server with this port.
+    pub fn called_at(&self, node: &Node, port: u16) -> (String, u16) {
+        let forwarded = self.forwarded.get(&node.name).cloned();
+        forwarded.unwrap_or_else(|| (node.address.clone(), port))
+    }
+
     /// Returns the roles and groups of the nodes.
     pub fn layout(&self) -> &Layout {
         &self.layout
@@ -178,6 +190,11 @@ pub trait System: Send + Sync {
     fn stop(&self, cluster: &Cluster) -> Result<(), Error>;
     /// Returns the port at which a node serves clients.
     fn client_port(&self, node: &Node) -> u16;
+    /// Returns the port that clients call. It differs from [`client_port`](Self::client_port) if it is forwarded to the node.
+    #[doc(hidden)]
+    fn called_port(&self, node: &Node) -> u16 {
+        self.client_port(node)
+    }
     /// Returns the capability to kill and start the processes of the system, if the system has it.
     fn processes(&self) -> Option<&dyn Processes> {
         None

@@ -84,7 +84,7 @@ impl RunContext {
         ui: &Arc<Ui>,
         stop: StopToken,
     ) -> Result<(Arc<Self>, Box<dyn ClientPool>, Vec<Box<dyn ClientPool>>), Failure> {
-        let (config, service, nodes) = (ready.config, ready.service, ready.cluster.members());
+        let (config, service, nodes) = (ready.config, ready.service, &ready.cluster.called());
         let (counters, enough, windowed_result) =
             (Counters::new(), StopToken::new(), WindowedResult::default());
         let settle = settle(&config, &service);

@@ -136,10 +136,11 @@ fn try_out(
         .map(|it| it.driven)
         .zip(config.workloads.of(WorkloadName(name)))
         .expect("a client serves it");
-    let prepared = driven.prepare(service, &settings, monitor.cluster.members(), LONGEST);
+    let nodes = &monitor.cluster.called();
+    let prepared = driven.prepare(service, &settings, nodes, LONGEST);
     let runtime = tokio::runtime::Runtime::new()
         .map_err(|e| Failure::infrastructure(format!("cannot try the workload {name}: {e}")))?;
-    let (counters, nodes) = (Counters::new(), monitor.cluster.members());
+    let counters = Counters::new();
     runtime.block_on(async {
         let mut clients = driven.open(Setup {
             service,

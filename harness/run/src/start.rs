@@ -1,7 +1,7 @@
 //! Step 6 of a run: starts the system on its nodes and prepares it for the workload. Whatever happens in the run, the system is
 //! stopped again.
 
-use std::{path::Path, sync::Arc, time::Duration};
+use std::{cell::RefCell, path::Path, sync::Arc, time::Duration};
 
 use analysis::record::UNDO_LOG;
 use args::Loudness;
@@ -11,7 +11,7 @@ use nemesis::{
     DeadMan, Disks, Environments, Fence, Kind, MountOptions, RunUndo, UndoLog, WatchedMoments,
     heal_ledger,
 };
-use nodes::cluster::{deployed::Deployed, namespaces, ownership, supervisors};
+use nodes::cluster::{clients, deployed::Deployed, namespaces, ownership, supervisors};
 use output::{complaints::Complaints, ui::Ui};
 use process::{bug_report, current_exe::ourselves, signals::Signals};
 use runner::store::META;
@@ -250,7 +250,11 @@ fn start(
     start_anew(cluster, &**system).map_err(|e| explained(e.into()))?;
     ui.phase("ready", Duration::ZERO);
     patient()?;
-    await_healthy(cluster, system, &patient).map_err(|failure| match environments.suspect() {
+    let is_on_hosts = ready.config.nodes.hosts > 0 && ready.config.nodes.sets_up_servers;
+    let startup = is_on_hosts.then(|| RefCell::new(clients::Startup::of(cluster.members())));
+    let is_reached = |it: &RefCell<clients::Startup>| it.borrow_mut().look(cluster, &**system);
+    let watch = || patient().and_then(|()| startup.iter().try_for_each(is_reached));
+    await_healthy(cluster, system, &watch).map_err(|failure| match environments.suspect() {
         Some(suspect) if !failure.exit.is_interrupt() => explained(Failure::infrastructure(
             format!("{}; {suspect}", failure.message),
         )),
@@ -279,6 +283,10 @@ fn start(
         Err(failure) => return Err(failure),
     };
     ready.later.learn(&mut ready.cluster, &mut ready.service)?;
+    let is_network = |it: &Kind| matches!(it, Kind::Partition | Kind::Packets);
+    if is_on_hosts && ready.config.faults.kinds().iter().any(is_network) {
+        clients::identify(&mut ready.cluster, &**ready.service.system(), &|_| false)?;
+    }
     super::provision::PendingFacts::tell(&ready.config, &ready.service, &mut ready.meta, ui);
     let (cluster, system) = (&ready.cluster, ready.service.system());
     ready

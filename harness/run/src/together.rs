@@ -55,7 +55,7 @@ pub(super) fn prepare(ready: &PreparedRun) -> Result<(Lacks, Vec<Prepared>), Fai
     let PreparedRun {
         config, service, ..
     } = ready;
-    let nodes = ready.cluster.members();
+    let nodes = &ready.cluster.called();
     let first = driven(config.workload.0)?.prepare(service, &ready.settings, nodes, PREPARING)?;
     let further = config.beside.iter().map(|&name| {
         let settings = config.workloads.of(WorkloadName(name));

@@ -43,6 +43,8 @@ pub struct Launched {
     /// The name of the run's data.
     space: String,
     plans: BTreeMap<String, Plan>,
+    /// The addresses that clients call in place of the nodes' own, by the name of the node.
+    forwarded: BTreeMap<String, Address>,
     /// The image that `launch.image` starts, once it is needed. It is `None` if it cannot be had; the start then says why.
     image: OnceLock<Option<Image>>,
     /// What asks each node whether it serves, if the file names a `client`.
@@ -83,6 +85,7 @@ impl Launched {
             plans,
             layout,
             space: String::new(),
+            forwarded: BTreeMap::new(),
             image: OnceLock::new(),
             askers: Vec::new(),
             is_new: Arc::default(),
@@ -93,6 +96,15 @@ impl Launched {
     #[must_use]
     pub fn asking(mut self, each: Vec<Arc<dyn System>>) -> Self {
         self.askers = each.into_iter().map(Original).collect();
+        self
+    }
+
+    /// Sends the clients to these addresses, such as forwarded ports: one for each node that serves clients, or none.
+    #[must_use]
+    pub fn called_at(mut self, at: impl IntoIterator<Item = Address>) -> Self {
+        let names = self.nodes.iter().map(|it| it.name.clone());
+        let names = names.filter(|it| self.layout.serves_clients(it));
+        self.forwarded = names.zip(at).collect();
         self
     }
 
@@ -116,15 +128,22 @@ impl Launched {
 
     /// Returns the address of each node that serves clients.
     pub fn addresses(&self) -> BTreeMap<String, Address> {
-        let at = |node: &Node| Address {
-            host: node.address.clone(),
-            port: self.plan(node).port,
-        };
         self.nodes
             .iter()
             .filter(|it| self.layout.serves_clients(&it.name))
-            .map(|n| (n.name.clone(), at(n)))
+            .map(|n| (n.name.clone(), self.called(n, self.plan(n).port)))
             .collect()
+    }
+
+    /// Returns where this machine reaches a port of a node.
+    fn called(&self, node: &Node, port: u16) -> Address {
+        match self.forwarded.get(&node.name) {
+            Some(at) if port == self.plan(node).port => at.clone(),
+            _ => Address {
+                host: node.address.clone(),
+                port,
+            },
+        }
     }
 
     fn plan(&self, node: &Node) -> &Plan {
@@ -248,13 +267,7 @@ impl Launched {
             let (plan, (usual, asked)) = (self.plan(node), self.file.ports_of(&node.name));
             // On a shared host, both ports go up alike.
             let port = asked.wrapping_add(plan.port.wrapping_sub(usual));
-            (
-                plan.primary.as_ref(),
-                Address {
-                    host: node.address.clone(),
-                    port,
-                },
-            )
+            (plan.primary.as_ref(), self.called(node, port))
         }))
     }
 
@@ -435,6 +448,10 @@ exit 1
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
         self.clear(cluster)
+    }
+
+    fn called_port(&self, node: &Node) -> u16 {
+        self.called(node, self.client_port(node)).port
     }
 
     fn client_port(&self, node: &Node) -> u16 {

@@ -141,7 +141,11 @@ impl Page<'_> {
     }
 
     fn hosts(&mut self, entry: &RegisteredTarget, config: &Config) -> Result<(), Failure> {
-        let Reached { cluster, failures } = provision::hosts(config)?.reach()?;
+        let mut access = provision::hosts(config)?;
+        let Reached {
+            mut cluster,
+            failures,
+        } = access.reach()?;
         for e in &failures {
             self.bad(&format!("{}: no access", e.node()), &e.to_string());
         }
@@ -149,10 +153,14 @@ impl Page<'_> {
         for node in cluster.nodes() {
             usable &= self.host(entry, config, &**cluster.remote(&node.name))?;
         }
-        match usable {
-            true => self.faults(entry, config, &cluster),
-            false => Ok(()),
+        if !usable {
+            return Ok(());
         }
+        if let Some(line) = provision::locate(&mut access, &cluster, config)? {
+            self.good("addresses", &line);
+            cluster = access.connect()?;
+        }
+        self.faults(entry, config, &cluster)
     }
 
     /// Checks that the server's process can be found on each host, and that the configured faults are possible there.
@@ -266,14 +274,22 @@ impl Page<'_> {
         cluster: &Cluster,
     ) -> Result<(), Failure> {
         let system = provision::system(entry, config, cluster.nodes())?;
+        let mut cluster =
+            provision::described(provision::grouped(cluster.clone(), &*system), config)?;
+        if let Err(failure) = provision::check_clients(&mut cluster, config, &*system) {
+            let (what, fix) = failure
+                .message
+                .split_once('\n')
+                .unwrap_or((&failure.message, ""));
+            self.bad(what, fix);
+        }
         if ownership::is_in_question(config)
-            && let Err(failure) = ownership::vacant(cluster, &*system)
+            && let Err(failure) = ownership::vacant(&cluster, &*system)
         {
             let mut lines = failure.message.lines();
             let fix = lines.next_back().unwrap_or_default();
             self.bad(&Vec::from_iter(lines).join("; "), fix);
         }
-        let cluster = provision::described(provision::grouped(cluster.clone(), &*system), config)?;
         self.faults_of(config, &cluster, &*system)
     }
 

@@ -34,7 +34,7 @@ impl Environment {
         let system = service.system();
         let servers = nodes.iter().map(|node| Server {
             node: node.clone(),
-            port: system.client_port(node),
+            port: system.called_port(node),
         });
         let servers = Vec::from_iter(servers.filter(|it| it.port != 0));
         let Some(first) = servers.first() else {

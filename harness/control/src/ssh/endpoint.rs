@@ -120,6 +120,10 @@ impl Endpoint {
         self.proxy = command;
         self
     }
+    /// Gives the node another address, which SSH does not use.
+    pub fn set_node_address(&mut self, address: String) {
+        self.node.address = address;
+    }
     /// Returns the host and the port as people write them: `host:port`.
     pub(super) fn address(&self) -> String {
         match self.host.contains(':') {

@@ -3,8 +3,8 @@
 //! `cluster.json` contains no secrets, but says where to find them.
 
 use std::{
-    collections::BTreeSet,
-    net::{ToSocketAddrs, UdpSocket},
+    collections::{BTreeMap, BTreeSet},
+    net::{IpAddr, ToSocketAddrs, UdpSocket},
     path::PathBuf,
     sync::Arc,
 };
@@ -58,6 +58,9 @@ pub enum Access {
         nodes: Vec<NodeSpec>,
         /// The SSH settings that all hosts share.
         ssh: SshConfig,
+        /// The addresses of those nodes that others do not call where SSH reaches them, by the name of the node.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        addresses: BTreeMap<String, IpAddr>,
     },
 }
 
@@ -88,6 +91,7 @@ impl EngineHost {
         Access::Hosts {
             nodes: names.into_iter().map(named).collect(),
             ssh: self.ssh.clone(),
+            addresses: BTreeMap::new(),
         }
     }
 }
@@ -154,13 +158,24 @@ impl Access {
                 let endpoints = nodes.into_iter().map(lab_endpoint).collect();
                 Ok(connect_all(endpoints, vec![control]))
             }
-            Self::Hosts { nodes, ssh } => {
+            Self::Hosts {
+                nodes,
+                ssh,
+                addresses,
+            } => {
                 let Logins {
-                    endpoints,
-                    hosts,
+                    mut endpoints,
+                    mut hosts,
                     trusted,
                 } = Logins::of(nodes, ssh)?;
+                for (at, spec) in nodes.iter().enumerate() {
+                    if let Some(ip) = addresses.get(&name_of(at, spec)) {
+                        endpoints[at].set_node_address(ip.to_string());
+                        hosts[at].0 = ip.to_string();
+                    }
+                }
                 let mut reached = connect_all(endpoints, own_addresses(&hosts));
+                reached.cluster.has_firewalls = true;
                 for failure in &mut reached.failures {
                     if let control::Error::HostKey { node, reason } = failure
                         && let Some(files) = trusted.get(node.as_str())

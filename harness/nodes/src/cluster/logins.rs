@@ -20,11 +20,11 @@ pub struct Logins {
 }
 
 impl Logins {
-    /// Returns the position of the first node with the same address as the one at this position.
+    /// Returns the position of the first node with the same address and port as the one at this position.
     pub fn first_beside(&self, at: usize) -> usize {
         self.hosts
             .iter()
-            .position(|it| it.0 == self.hosts[at].0)
+            .position(|it| *it == self.hosts[at])
             .unwrap_or(at)
     }
 

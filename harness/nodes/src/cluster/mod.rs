@@ -1,6 +1,8 @@
 //! The nodes of a run: how to reach them, what they lack, and the data that a run leaves on them.
 
 pub mod access;
+pub mod addresses;
+pub mod clients;
 pub mod deployed;
 mod known_hosts;
 pub mod lease;

@@ -31,7 +31,7 @@ pub fn vacant(cluster: &Cluster, system: &dyn System) -> Result<(), Failure> {
         match listeners.min_by_key(|it| it.is_servers) {
             Some(listener) => (!listener.is_servers).then(|| words(node, listener)),
             // The port may be forwarded.
-            None => answers(node, port).then(|| {
+            None => answers(cluster.called_at(node, port)).then(|| {
                 format!("{node}: a server that schism did not start answers at port {port}")
             }),
         }
@@ -113,7 +113,7 @@ fn refuse(taken: &[String], outcome: &str) -> Result<(), Failure> {
 }
 
 /// Returns whether a server is behind a port. A tunnel to nowhere accepts a connection too, but closes it at once.
-fn answers(node: &Node, port: u16) -> bool {
+fn answers(at: (String, u16)) -> bool {
     let is_open = |to| {
         let stream = TcpStream::connect_timeout(&to, CONNECT_TIME).ok()?;
         stream.set_read_timeout(Some(CONNECT_TIME)).ok()?;
@@ -122,7 +122,7 @@ fn answers(node: &Node, port: u16) -> bool {
             Err(error) => error.kind() == ErrorKind::WouldBlock,
         })
     };
-    let addresses = (node.address.as_str(), port).to_socket_addrs();
+    let addresses = at.to_socket_addrs();
     addresses.is_ok_and(|mut all| all.any(|to| is_open(to) == Some(true)))
 }
 
@@ -141,13 +141,10 @@ mod tests {
 
     #[test]
     fn a_silent_server_answers_and_a_closed_port_does_not() {
-        let (node, server) = (
-            Node::new("n1", "127.0.0.1"),
-            TcpListener::bind("127.0.0.1:0"),
-        );
+        let server = TcpListener::bind("127.0.0.1:0");
         let port = server.as_ref().unwrap().local_addr().unwrap().port();
-        assert!(answers(&node, port));
+        assert!(answers(("127.0.0.1".to_owned(), port)));
         drop(server);
-        assert!(!answers(&node, port));
+        assert!(!answers(("127.0.0.1".to_owned(), port)));
     }
 }

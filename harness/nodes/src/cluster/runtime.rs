@@ -51,6 +51,10 @@ pub trait Runtime: Send + Sync {
     fn is_supervisor(&self) -> bool {
         false
     }
+    /// Returns the port at which the server of a node listens, if clients may call another.
+    fn port(&self, _node: &Node) -> Option<u16> {
+        None
+    }
     /// Returns the log of a node, and the command that brings it up to date if it needs one.
     fn log(&self, _node: &Node) -> Option<(String, Option<Command>)> {
         Some((Container::LOG.to_owned(), None))
@@ -144,6 +148,10 @@ impl System for RunningSystem {
         self.runtime.data_files()
     }
     fn client_port(&self, node: &Node) -> u16 {
+        let own = self.runtime.port(node);
+        own.unwrap_or_else(|| self.called_port(node))
+    }
+    fn called_port(&self, node: &Node) -> u16 {
         match self.members.iter().any(|it| it.name == node.name) {
             true => self.system.client_port(node),
             false => 0,

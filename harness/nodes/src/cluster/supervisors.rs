@@ -96,6 +96,9 @@ impl Runtime for Supervisors {
     fn is_supervisor(&self) -> bool {
         true
     }
+    fn port(&self, node: &Node) -> Option<u16> {
+        Some(self.of(node).port)
+    }
     fn log(&self, node: &Node) -> Option<(String, Option<Command>)> {
         let (file, renew) = self.of(node).log()?;
         Some((file, Some(renew)))

@@ -30,6 +30,21 @@ pub(crate) fn admit(entry: &RegisteredTarget, config: &Config) -> Result<(), Fai
         (_, NodeSource::Containers) => containers::guard_password(config),
         (_, NodeSource::Supervised) if at == 0 => containers::guard_password(config),
         (_, NodeSource::Supervised) if hosts > 0 => one_each(at, hosts),
+        (_, NodeSource::Machines) if at > 0 => {
+            let layout = roles::wanted(config);
+            let members = layout
+                .nodes()
+                .into_iter()
+                .filter(|it| layout.serves_clients(it));
+            one_each(
+                at,
+                if layout.is_empty() {
+                    hosts
+                } else {
+                    members.count()
+                },
+            )
+        }
         (_, NodeSource::Machines) if entry.client().is_some() => containers::guard_password(config),
         _ => Ok(()),
     }

@@ -1,6 +1,7 @@
 //! Creates or finds the nodes, and determines which system runs on them. Nothing is deployed yet.
 
 pub(super) mod admit;
+mod hosts;
 mod pending_facts;
 pub mod roles;
 mod running;
@@ -29,6 +30,7 @@ use output::ui::Ui;
 use process::current_exe::ourselves;
 use registry::{RegisteredTarget, TargetKind};
 
+pub use self::hosts::{check_clients, hosts, locate};
 pub(crate) use self::pending_facts::PendingFacts;
 use self::running::{composed, contained, supervised};
 use super::residents;
@@ -124,6 +126,7 @@ pub fn provision(
     admit::admit(entry, config)?;
     let mut found = by_source(entry, config, ui)?;
     found.cluster = described(grouped(found.cluster, &**found.service.system()), config)?;
+    check_clients(&mut found.cluster, config, &**found.service.system())?;
     if ownership::is_in_question(config) {
         ownership::vacant(&found.cluster, &**found.service.system())?;
     }
@@ -362,7 +365,8 @@ fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     let cluster = residents::connect(&access, config)?;
     become_root(&cluster)?;
     have_tools(&cluster)?;
-    let system = launchable(&file, cluster.nodes())?;
+    let system = launchable(&file, cluster.nodes())?
+        .called_at(config.target.at.iter().map(|it| it.address.clone()));
     let cluster = grouped(cluster, &system);
     let mut provisioned = match file.client() {
         Some(_) => {
@@ -542,14 +546,6 @@ fn launchable(file: &Arc<AdapterFile>, nodes: &[Node]) -> Result<Launched, Failu
     Launched::on(Arc::clone(file), nodes.to_vec()).map_err(Failure::usage)
 }
 
-/// Describes how to reach the hosts that a configuration names.
-pub fn hosts(config: &Config) -> Result<Access, Failure> {
-    Ok(Access::Hosts {
-        nodes: config::roles::hosts(config)?,
-        ssh: config.cluster.ssh.clone(),
-    })
-}
-
 /// Returns the hosts that the configuration names. If it names none, creates or finds a lab. `install` installs the system on this
 /// machine, where the nodes of a lab can see it. It is called only if a new lab is needed, before that lab is created.
 /// Nodes that exist without the run are refused while another run has their lease.
@@ -558,14 +554,18 @@ pub fn nodes(
     ui: &Ui,
     install: impl FnOnce() -> Result<(), Failure>,
 ) -> Result<(Access, Option<NodeResources>), Failure> {
-    let (access, lab) = found_or_created(config, ui, install)?;
+    let (mut access, lab) = found_or_created(config, ui, install)?;
     let mut lease = None;
     if !matches!(access, Access::Lab { owned: true, .. }) {
         let cluster = access.connect()?;
         become_root(&cluster)?;
         have_tools(&cluster)?;
-        let taken = lease.insert(Lease::take(cluster, config.cluster.lease.0)?);
+        let taken = lease.insert(Lease::take(cluster.clone(), config.cluster.lease.0)?);
         taken.expire_timers()?;
+        // Only now are the faults of a dead run gone.
+        locate(&mut access, &cluster, config)?
+            .iter()
+            .for_each(|it| ui.note(it));
     }
     Ok((access, Some(NodeResources { lease, _lab: lab })))
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use ::nodes::{
     cluster::{
         access::{Access, EngineHost},
+        clients,
         namespaces::Space,
         runtime::{RunningSystem, Runtime},
         supervisors::Supervisors,
@@ -20,8 +21,8 @@ use output::ui::Ui;
 use registry::{RegisteredTarget, TargetKind};
 
 use super::{
-    OURS, Provisioned, adapter_file, admit::one_each, become_root, fresh_keys, have_tools, nodes,
-    place, plain_addresses, roles, usual_port,
+    OURS, Provisioned, adapter_file, admit::one_each, become_root, fresh_keys, have_tools, hosts,
+    nodes, place, plain_addresses, roles, usual_port,
 };
 
 /// Prepares a system that runs in containers. Schism does not install the system. It only sends calls to the system and injects
@@ -171,7 +172,7 @@ pub(super) fn supervised(
 
     let usual = usual_port(entry, config)?;
     let (access, lab) = nodes(config, ui, || Ok(()))?;
-    let cluster = access.connect()?;
+    let mut cluster = access.connect()?;
     become_root(&cluster)?;
     have_tools(&cluster)?;
     if at.is_empty() {
@@ -182,6 +183,10 @@ pub(super) fn supervised(
     }
     one_each(at.len(), cluster.nodes().len())?;
     let servers = Supervisors::find(described, &cluster, at.iter().map(|at| at.port), ui)?;
+    let port = |node: &Node| servers.port(node).unwrap_or_default();
+    let ports = Vec::from_iter(cluster.nodes().iter().map(port));
+    hosts::forward(&mut cluster, config, ports.into_iter())?;
+    clients::reachable(&cluster, &port, false)?;
     let mut provisioned = in_runtime(
         entry,
         config,
@@ -191,6 +196,14 @@ pub(super) fn supervised(
         None,
     )?;
     provisioned.held._lab = lab;
+    if let Access::Hosts { addresses, .. } = &provisioned.access {
+        let is_guess = |it: &Node| addresses.contains_key(&it.name);
+        clients::identify(
+            &mut provisioned.cluster,
+            &**provisioned.service.system(),
+            &is_guess,
+        )?;
+    }
     Ok(provisioned)
 }
 

@@ -18,7 +18,7 @@ const PROMISED: &str = "what the target promises";
 const OF_READERS: [(&str, &str); 2] = [
     (
         "target.at",
-        "Addresses of nodes that are already running, such as `[localhost:7000]`, or the system's usual URL.",
+        "Addresses of nodes that are already running, such as `[localhost:7000]`, or the system's usual URL. For an adapter on hosts, ports that are forwarded to its servers.",
     ),
     (
         "schedule.sweep",
