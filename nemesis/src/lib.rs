@@ -48,9 +48,9 @@ pub use disks::{Disks, Filesystem, MountOptions};
 pub use environments::Environments;
 pub use excuses::{Allowance, Lasts};
 pub use faults::{
-    ClockMeans, Corrupt, Cpu, CrashLoop, Descriptors, Disk, Fill, Freeze, How, Kill, LoseUnsynced,
-    Maintenance, Membership, Memory, MoveLeader, Packets, Partition, Pause, Power, ReadOnly,
-    RollingRestart, Survive, Terminate, Upgrade, Wan, Wrong, WrongClock,
+    ClientLink, Clients, ClockMeans, Corrupt, Cpu, CrashLoop, Descriptors, Disk, Fill, Freeze, How,
+    Kill, LoseUnsynced, Maintenance, Membership, Memory, MoveLeader, Packets, Partition, Pause,
+    Ports, Power, ReadOnly, RollingRestart, Survive, Terminate, Upgrade, Wan, Wrong, WrongClock,
 };
 pub use history::fault::Trouble;
 pub use inject::{

@@ -7,7 +7,10 @@ use std::{
     fmt,
 };
 
-use control::{Command, Net, Node, Processes, System};
+use control::{
+    Command, Net, Node, Processes, System,
+    meter::{Requests, What},
+};
 use history::fault::{Cut, FaultId};
 use serde::{Deserialize, Serialize};
 
@@ -34,6 +37,9 @@ pub struct Plan {
     /// The directed links on which packets are delayed, lost or corrupted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shaped: Vec<(String, String)>,
+    /// The ports to which the fault is limited: those between nodes, or else those of the clients.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ports: Vec<u16>,
     /// The resources that this fault needs exclusively, as `(node, resource)`. A fault that kills or pauses a process also needs
     /// that process exclusively, but processes are not listed here: they are found through the probes of `actions`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -106,6 +112,8 @@ pub enum Role {
     Client,
     /// The packets that a node has dropped.
     Dropped,
+    /// The packets that have gone through a node's shaper.
+    Shaped,
     /// The effect of the fault, measured on a node: a clock, a delay, a file, a load.
     Effect,
 }
@@ -127,6 +135,17 @@ pub enum Ask {
         address: String,
         /// The port.
         port: u16,
+    },
+    /// A measurement with TCP handshakes from this machine.
+    Measure {
+        /// The host name or address.
+        address: String,
+        /// The port.
+        port: u16,
+        /// The quantity.
+        what: What,
+        /// The number and the pace of the handshakes.
+        requests: Requests,
     },
 }
 
@@ -288,12 +307,32 @@ impl Plan {
             cut: Cut::default(),
             cuts: Vec::new(),
             shaped: Vec::new(),
+            ports: Vec::new(),
             sole: Vec::new(),
             lasts: false,
             actions: Vec::new(),
             probes: Vec::new(),
             notes: Vec::new(),
         }
+    }
+
+    /// Returns the nodes whose link with the clients is cut or shaped.
+    pub(crate) fn clients(&self) -> Vec<String> {
+        let links = self.cuts.iter().chain(&self.shaped);
+        let links = links.filter(|(from, _)| from == CLIENTS);
+        links.map(|(_, to)| to.clone()).collect()
+    }
+
+    /// Returns the links between nodes that are cut or shaped.
+    pub(crate) fn links_of_nodes(&self) -> Vec<(String, String)> {
+        let links = self.cuts.iter().chain(&self.shaped);
+        let links = links.filter(|(from, to)| from != CLIENTS && to != CLIENTS);
+        links.cloned().collect()
+    }
+
+    /// Returns whether the plan hits links of the clients, and none between nodes.
+    pub(crate) fn hits_only_clients(&self) -> bool {
+        !self.clients().is_empty() && self.links_of_nodes().is_empty()
     }
 }
 

@@ -22,6 +22,8 @@ pub struct Capabilities {
     pub net: Option<Arc<dyn Net>>,
     /// The traffic shaper, if a fault needs one.
     pub shaper: Option<Arc<Shaper>>,
+    /// The link between the clients and each node, if a fault hits it.
+    pub client_links: BTreeMap<String, crate::ClientLink>,
     /// The path of the schism executable on each node, if a fault needs it there.
     pub helper: BTreeMap<String, String>,
     /// The nodes whose processes will be started with libfaketime, each with the reason.
@@ -277,13 +279,6 @@ impl Case<'_> {
     /// Refuses partition shapes that this cluster does not allow.
     pub(crate) fn shapes(&mut self, at: &[Shape]) {
         let size = self.cluster.nodes().len();
-        if size < 2 {
-            self.refuse(
-                "a cluster of one node has no links to cut",
-                "use at least two nodes, or kill and pause",
-            );
-            return;
-        }
         for shape in at {
             match shape {
                 Shape::Minority if size < 3 => self.refuse(
@@ -524,10 +519,6 @@ impl Case<'_> {
                 "the nodes share the network of this machine, which schism does not modify",
                 "use nodes with networks of their own: a lab, or machines",
             );
-            return;
-        }
-        if self.cluster.nodes().len() < 2 {
-            self.refuse("a single node has no links", "use at least two nodes");
             return;
         }
         let before = self.refused.len();

@@ -7,7 +7,7 @@ use control::{Command, Net, Node, Peer, Processes, System};
 use history::fault::FaultId;
 use proptest::prelude::*;
 use schism_nemesis::{
-    Addresses, Aim, CLIENTS, Capabilities, Expect, FaultSpec, Filter, How, Kill, Leaders,
+    Addresses, Aim, CLIENTS, Capabilities, Clients, Expect, FaultSpec, Filter, How, Kill, Leaders,
     PacketFilter, Partition, Pause, Plan, Role, Shape, Skip, View,
 };
 use support::nodes;
@@ -98,7 +98,11 @@ impl Setting {
 fn partition(shape: Shape, clients: bool) -> FaultSpec {
     FaultSpec::Partition(Partition {
         at: vec![shape],
-        clients,
+        clients: if clients {
+            Clients::Too
+        } else {
+            Clients::Spared
+        },
         ..Partition::default()
     })
 }

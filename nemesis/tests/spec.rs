@@ -28,7 +28,7 @@ fn the_yaml_of_the_manual_is_read() {
                     Shape::Leader,
                     Shape::Nodes(vec!["n1".into(), "n2".into()])
                 ],
-                clients: true,
+                clients: schism_nemesis::Clients::Too,
                 ..Partition::default()
             }),
             every: Some(TimeRange::exactly(Duration::from_secs(20))),

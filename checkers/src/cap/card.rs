@@ -57,10 +57,15 @@ pub enum Form {
     OneWay,
 }
 
+/// Returns whether a fault cuts links between nodes.
+fn parts_nodes(fault: &FaultSpan) -> bool {
+    fault.kind == "partition" && !fault.facts.only_clients
+}
+
 impl Form {
-    /// Returns the form of a fault, if it is a partition that was seen to take effect.
+    /// Returns the form of a fault, if it is a partition of the nodes that was seen to take effect.
     pub(super) fn of(fault: &FaultSpan, impact: &Impact) -> Option<Self> {
-        (fault.kind == "partition" && fault.took_effect()).then(|| match fault.facts.cut.one_way {
+        (parts_nodes(fault) && fault.took_effect()).then(|| match fault.facts.cut.one_way {
             true => Self::OneWay,
             false if impact.sides.iter().any(|it| it.role == Role::Overlapping) => Self::Partial,
             false => Self::Split,
@@ -199,7 +204,7 @@ impl Cap<'_> {
     pub fn card(&self, calls: &Classified<'_>) -> Option<Card> {
         let mut shapes: BTreeMap<Shape, Vec<&Impact>> = BTreeMap::new();
         let mut unproven = 0;
-        for fault in self.faults.iter().filter(|it| it.kind == "partition") {
+        for fault in self.faults.iter().filter(|it| parts_nodes(it)) {
             let Some(impact) = self.service.of_fault(fault.id) else {
                 continue;
             };

@@ -78,7 +78,7 @@ impl Progress {
                     continue;
                 }
                 let others = faulty(faults.iter().filter(|it| it.id != fault.id));
-                for side in promised(impact) {
+                for side in promised(fault, impact) {
                     kept += u64::from(has_served_in_time(side, limit));
                     breaches.extend(Use::BOTH.into_iter().filter_map(|of| {
                         let outages = side.access(of).outages.iter().filter(|it| it.is_proven());
@@ -118,10 +118,17 @@ impl Progress {
     }
 }
 
-/// Returns the sides that must serve.
-fn promised(impact: &Impact) -> impl Iterator<Item = &Side> {
+/// Returns the sides that must serve. One that no client can reach need not.
+fn promised<'a>(fault: &FaultSpan, impact: &'a Impact) -> impl Iterator<Item = &'a Side> {
     let has_targets = impact.sides.iter().any(|it| it.role == Role::Targets);
     impact.sides.iter().filter(move |it| match it.role {
+        _ if it
+            .nodes
+            .iter()
+            .all(|node| fault.facts.clients.contains(node)) =>
+        {
+            false
+        }
         // Beside named sides, the others are routers or the like.
         Role::Others => has_targets,
         role => !role.is_cut_off(),

@@ -428,6 +428,34 @@ fn a_promise_fails_on_a_longer_outage_unless_another_fault_explains_it() {
 }
 
 #[test]
+fn nodes_that_their_clients_cannot_reach_break_no_promise_but_the_others_do() {
+    let judged = |fault: FaultSpan, clients: &[&str], silent: &[u16]| {
+        let history = during(|node, _, _| {
+            if silent.contains(&node) {
+                Refuse
+            } else {
+                Answer
+            }
+        });
+        let mut faults = [fault];
+        faults[0].facts.clients = Vec::from_iter(clients.iter().map(ToString::to_string));
+        let service = Meter::measure(&classified(&history), &faults, &[]);
+        let (majority, partial) = (Some(ms(3000)), None);
+        let verdict = Progress { majority, partial }.judge(&faults, &service);
+        (verdict.word(), card(&history, &faults).is_some())
+    };
+    assert_eq!(judged(usual(), &["n2", "n3"], &[2, 3]), ("unknown", true));
+    assert_eq!(judged(usual(), &["n1"], &[1, 2, 3]), ("fail", true));
+    let mut alone = FaultSpan {
+        sides: Vec::new(),
+        nodes: vec!["n1".to_owned()],
+        ..usual()
+    };
+    alone.facts.only_clients = true;
+    assert_eq!(judged(alone, &["n1"], &[1]), ("unknown", false));
+}
+
+#[test]
 fn the_promise_for_a_partial_cut_is_kept_while_any_node_serves() {
     let judged = |history: History<Register>| {
         let bridge = [cut(1, "n1 n2|n2 n3", 2000, Some(10_000))];

@@ -79,7 +79,10 @@ impl Limits {
         let counts = |node: &&String| among.is_none_or(|it| it.split(',').any(|it| it == *node));
         let end = self.end(fault);
         let together = all.iter().filter(|other| {
-            other.took_effect() && other.began <= end && fault.began <= self.end(other)
+            other.took_effect()
+                && (other.id == fault.id || !other.facts.only_clients)
+                && other.began <= end
+                && fault.began <= self.end(other)
         });
         let hit = together.flat_map(|it| it.nodes.iter().chain(it.sides.iter().flatten()));
         let hit = hit.filter(counts);
@@ -117,7 +120,8 @@ impl Limits {
         let own = of(fault);
         let others = all
             .iter()
-            .filter(|other| other.took_effect() && other.overlaps(own.0, own.1));
+            .filter(|other| other.took_effect() && other.overlaps(own.0, own.1))
+            .filter(|other| !other.facts.only_clients);
         others
             .map(of)
             .fold(own, |a, b| (a.0.min(b.0), a.1.max(b.1)))
@@ -175,7 +179,9 @@ impl<'a> Trigger<'a> {
     ) -> impl Iterator<Item = (&'a FaultSpan, Limits)> {
         all.iter().filter_map(move |fault| match self {
             Self::Fault(kind, limits, among) => {
-                let fits = fault.took_effect() && matches(kind, &fault.kind);
+                // What systems document about a bad network is about the links between their nodes.
+                let is_meant = kind == "*" || !fault.facts.only_clients;
+                let fits = fault.took_effect() && is_meant && matches(kind, &fault.kind);
                 (fits && limits.admit(fault, all, version, among)).then_some((fault, limits))
             }
             Self::Race(_) => None,
@@ -212,6 +218,21 @@ impl fmt::Display for Trigger<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_cut_of_only_the_clients_brings_about_nothing_that_a_partition_does() {
+        let pulls = |entry, only_clients| {
+            let mut cut = FaultSpan {
+                kind: "partition".to_owned(),
+                injected: Some(Nanos(1)),
+                verified: Some((true, String::new())),
+                ..FaultSpan::default()
+            };
+            cut.facts.only_clients = only_clients;
+            Trigger::read(entry).unwrap().faults(&[cut], None).count() == 1
+        };
+        assert!(pulls("partition", false) && !pulls("partition", true) && pulls("*", true));
+    }
 
     #[test]
     fn a_trigger_is_read_as_it_was_written() {

@@ -276,7 +276,7 @@ impl Judge<'_> {
         checks.extend(cap.as_ref().and_then(|card| self.check_cap(card)));
         checks.push(stats);
         checks.extend(self.check_offsets());
-        checks.extend(self.check_availability(&summary));
+        checks.extend(self.check_availability());
         checks.extend(self.check_progress());
         checks.extend(nodes.checks);
         if health.account.is_some() {
@@ -389,15 +389,17 @@ impl Judge<'_> {
     }
 
     /// Checks the share of successful calls, if the run requires one.
-    fn check_availability(&self, summary: &Summary) -> Option<Check> {
+    fn check_availability(&self) -> Option<Check> {
         let RunRecord { meta, health, .. } = self.circumstances;
         let share = health.terms.as_ref().map(|terms| terms.availability);
         // An interrupt cuts calls short, which is not the system's fault.
-        let available = Available(share.filter(|share| *share > 0.0 && !meta.interrupted)?);
+        let available = Available {
+            share: share.filter(|share| *share > 0.0 && !meta.interrupted)?,
+            faults: &self.circumstances.faults,
+        };
         let mut check = timed(&available, self.case.calls);
         if let Some(long) = self.case.long {
-            let all = summary.stats().counts.total();
-            check.verdict = available.judge(self.case.calls.table, long.served, all);
+            check.verdict = available.judge(self.case.calls.table, long.served, long.missed);
         }
         Some(check)
     }

@@ -16,6 +16,8 @@ mod health;
 pub mod interrupt;
 mod layout;
 mod local;
+#[doc(hidden)]
+pub mod meter;
 mod node;
 mod parcel;
 mod quote;

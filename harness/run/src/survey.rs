@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use control::Node;
 use exit::Failure;
 use kit::Service;
-use nemesis::{Faults, Kind, preflight};
+use nemesis::{Clients, Faults, Kind, preflight};
 use output::{terminal::Terminal, ui::Ui};
 use process::{current_exe::ourselves, signals::Signals};
 use reports::account::{Account, Sort, State};
@@ -30,6 +30,9 @@ pub struct Survey {
     pub led_groups: usize,
     /// The kinds of fault that can be injected.
     pub faults: Vec<Kind>,
+    /// Whether faults of the network can take single ports and the clients' link.
+    #[serde(default)]
+    pub has_ports: bool,
     /// The reason for each of the other kinds.
     pub refused: BTreeMap<Kind, String>,
     /// What the system can do.
@@ -135,7 +138,13 @@ fn look(mut order: RunRequest, terminal: &Terminal) -> Result<Survey, Failure> {
     if let Some(why) = config.forbids_faults() {
         refused.extend(Kind::ALL.iter().map(|kind| (*kind, why.to_owned())));
     } else {
-        let prepared = preflight(&Faults::all(), &cluster, &**service.system(), &ourselves()?);
+        let mut all = Faults::all();
+        if cluster.nodes().len() == 1 {
+            all.0
+                .iter_mut()
+                .for_each(|it| it.fault.set_clients(Clients::Only));
+        }
+        let prepared = preflight(&all, &cluster, &**service.system(), &ourselves()?);
         faults.extend(prepared.iter().flat_map(|it| it.faults.kinds()));
         for refusal in prepared.map_or_else(|all| all, |it| it.left_out) {
             refused.entry(refusal.fault).or_insert(refusal.why);
@@ -157,6 +166,7 @@ fn look(mut order: RunRequest, terminal: &Terminal) -> Result<Survey, Failure> {
             .filter(|it| it.has_leader && it.nodes.len() > 1)
             .count(),
         faults,
+        has_ports: service.system().net().is_none() && !cluster.control_addresses.is_empty(),
         refused,
         crashed,
         unserved: Account::default(),

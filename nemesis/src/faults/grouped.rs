@@ -121,9 +121,11 @@ impl Planner<'_> {
 
     fn in_group(&self, view: &View<'_>, word: Option<&str>, rng: &mut Pcg64) -> Planned {
         let size = view.nodes.len();
+        let has_shapes = self.spec.kind() == Kind::Partition
+            && !self.spec.hits_only_clients(self.view.nodes.len());
         let word = match (self.spec.kind(), word) {
             (Kind::Partition | Kind::Packets, Some(word)) => word.to_owned(),
-            (Kind::Partition, None) if size > 1 => {
+            (_, None) if has_shapes && size > 1 => {
                 choice::draw(&[], shapes::defaults(size, view.has_leader), rng).write()
             }
             (Kind::Partition | Kind::Packets, None) => {
@@ -133,7 +135,7 @@ impl Planner<'_> {
         };
         // A shape cuts only the links within its group. A single node loses those to the other groups too.
         let aim = Aim::read(&word);
-        if self.spec.kind() == Kind::Partition && !matches!(aim, Aim::One | Aim::Leader) {
+        if has_shapes && !matches!(aim, Aim::One | Aim::Leader) {
             return self.plan_in(view, &self.spec.aimed([word]), &[]);
         }
         let nodes = choice::processes(view, &aim, rng, &mut Vec::new())?;
@@ -186,7 +188,10 @@ impl Planner<'_> {
             }
             _ => self.plan_in(self.view, &spec, to)?,
         };
-        if spec.kind() == Kind::Partition && self.scopes.names_leaders(aim) {
+        if spec.kind() == Kind::Partition
+            && !plan.hits_only_clients()
+            && self.scopes.names_leaders(aim)
+        {
             plan.what = plan.what.replacen('}', "} (leader)", 1);
             plan.cut.isolates_leader = true;
         } else if self.scopes.needs_leaders(aim) {

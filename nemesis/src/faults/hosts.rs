@@ -7,9 +7,9 @@ use control::{Cluster, Node};
 use super::{
     links::Links,
     shapes::{AssignedShape, in_order},
-    shaping::{self, Effects},
+    shaping::{self, Effects, Wanted},
 };
-use crate::{Plan, Skip, View, net::Layer};
+use crate::{CLIENTS, Plan, Skip, View, net::Layer};
 
 const ALONG: &str = "nodes that share a host share its links";
 const WITHIN: &str = "these nodes share a host, within which no link can be struck";
@@ -102,7 +102,7 @@ pub(super) fn shape(
     mut plan: Plan,
     view: &View<'_>,
     seed: u64,
-    asked: &Effects,
+    asked: Wanted<'_>,
 ) -> Result<Plan, Skip> {
     let (mut firsts, mut host) = (Vec::<Node>::new(), Vec::new());
     for node in view.nodes {
@@ -112,16 +112,26 @@ pub(super) fn shape(
     }
     let mut effects = Effects::from_iter(
         asked
+            .effects
             .iter()
             .map(|((a, b), it)| ((host[*a], host[*b]), it.clone())),
     );
     effects.retain(|(a, b), _| a != b);
-    if effects.is_empty() {
-        return Err(Skip(WITHIN.to_owned()));
+    // The clients' links have ports, by which the nodes of a host are told apart.
+    if !asked.effects.is_empty() {
+        if effects.is_empty() {
+            return Err(Skip(WITHIN.to_owned()));
+        }
+        plan.what.push_str(", with all nodes on their hosts");
+        plan.nodes = along(view, &plan.nodes);
+        plan.notes.push(ALONG.to_owned());
     }
-    plan.what.push_str(", with all nodes on their hosts");
-    plan.nodes = along(view, &plan.nodes);
-    plan.notes.push(ALONG.to_owned());
+    let clients = Vec::from_iter(asked.clients.iter().map(|(at, it)| (host[*at], *it)));
+    let wanted = Wanted {
+        effects,
+        clients,
+        ..asked
+    };
     let mut plan = shaping::shape(
         plan,
         Layer::Packets,
@@ -130,13 +140,15 @@ pub(super) fn shape(
             ..*view
         },
         seed,
-        &effects,
+        &wanted,
     )?;
     let all = || host.iter().copied().zip(view.nodes);
     let links = all().flat_map(|from| all().map(move |to| (from, to)));
-    plan.shaped = links
-        .filter(|(a, b)| effects.contains_key(&(a.0, b.0)))
-        .map(|(a, b)| (a.1.name.clone(), b.1.name.clone()))
-        .collect();
+    plan.shaped.retain(|(from, _)| from == CLIENTS);
+    plan.shaped.extend(
+        links
+            .filter(|(a, b)| wanted.effects.contains_key(&(a.0, b.0)))
+            .map(|(a, b)| (a.1.name.clone(), b.1.name.clone())),
+    );
     Ok(plan)
 }

@@ -2,6 +2,7 @@
 //! module here, and add the fault to the list in `../kinds.rs`.
 
 mod choice;
+mod clients;
 mod clock;
 mod corrupt;
 mod cpu;
@@ -26,6 +27,7 @@ mod own_links;
 mod packets;
 mod partition;
 mod pause;
+mod ports;
 pub(crate) mod power;
 mod pressure;
 mod process;
@@ -34,11 +36,13 @@ mod regions;
 mod rolling_restart;
 mod shapes;
 mod shaping;
+mod shaping_probes;
 pub(crate) mod silence;
 mod terminate;
 mod upgrade;
 mod wan;
 
+pub use clients::{ClientLink, Clients};
 pub use clock::{Means as ClockMeans, Wrong, WrongClock};
 pub use corrupt::Corrupt;
 pub use cpu::Cpu;
@@ -57,6 +61,7 @@ pub use move_leader::MoveLeader;
 pub use packets::Packets;
 pub use partition::{How, Partition};
 pub use pause::Pause;
+pub use ports::Ports;
 pub use power::Power;
 pub use read_only::ReadOnly;
 pub use rolling_restart::RollingRestart;

@@ -1,4 +1,5 @@
-//! Delays, loses, duplicates, reorders, corrupts or slows down packets on the links between some nodes and the others.
+//! Delays, loses, duplicates, reorders, corrupts or slows down packets on the links between some nodes and the others, or
+//! between these nodes and schism's clients.
 //!
 //! If no effect is set, each injection chooses one at random. Several effects are combined: `delay: 50ms` with `loss: 5` drops
 //! 5% of the packets and delays the rest. A delay applies to each direction separately. So if both directions are affected, a
@@ -15,14 +16,18 @@ use rand_pcg::Pcg64;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    choice, hosts,
-    shaping::{self, Effects},
+    choice,
+    clients::{self, Clients},
+    hosts,
+    ports::{Listed, Ports},
+    shaping::{self, Effects, Wanted},
 };
 use crate::{
     Case, Kind,
     at::{Aim, Place, one_or_many},
     net::{Distribution, Effect, Layer, Rate},
     plan::{About, Fault, Plan, Skip, View},
+    scope::BETWEEN,
 };
 
 /// A fault that delays, drops or otherwise disturbs packets. Shares are in percent.
@@ -66,6 +71,12 @@ pub struct Packets {
     /// Whether only packets to the target nodes are affected, and not those from them.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) one_way: bool,
+    /// The affected TCP and UDP ports, as for `partition`. The default is all packets.
+    #[serde(skip_serializing_if = "Ports::is_all")]
+    pub(crate) ports: Ports,
+    /// Whether the link between schism's clients and the target nodes is affected too, or `only` that link, as for `partition`.
+    #[serde(skip_serializing_if = "Clients::are_spared")]
+    pub(crate) clients: Clients,
 }
 
 /// The delay that is used if `reorder` is set without `delay`. Reordering needs a delay, because a packet can overtake another
@@ -122,6 +133,8 @@ impl Packets {
             jitter: self.jitter,
             loss: self.loss,
             one_way: self.one_way,
+            ports: self.ports.clone(),
+            clients: self.clients,
             ..Self::default()
         };
         *self == known
@@ -189,7 +202,7 @@ const DEFAULTS: [Aim; 4] = [Aim::Leader, Aim::One, Aim::Minority, Aim::All];
 
 fn defaults(has_leader: bool, nodes: usize) -> &'static [Aim] {
     let few = nodes < 3;
-    match (has_leader, few) {
+    match (has_leader && nodes > 1, few) {
         (true, true) => &DEFAULTS[..2],
         (true, false) => &DEFAULTS,
         (false, true) => &DEFAULTS[1..2],
@@ -200,9 +213,9 @@ fn defaults(has_leader: bool, nodes: usize) -> &'static [Aim] {
 impl Fault for Packets {
     fn about(&self) -> About {
         About {
-            does: "delays, drops, duplicates, reorders, corrupts or slows down packets between nodes",
+            does: "delays, drops, duplicates, reorders, corrupts or slows down packets between nodes, or between them and the clients",
             needs: "tc netem, or iptables with NFQUEUE, and root on the nodes; or a system that delays and loses messages itself",
-            verified: "pings between the nodes are late, lost, duplicated, reordered, corrupted or slow, as requested",
+            verified: "pings between the nodes are late, lost, duplicated, reordered, corrupted or slow, as requested. At a port and on the clients' link, TCP handshakes are late, lost or reordered, and those at another port are not; for the other effects there, packets are counted",
             healed: "the fault's NFQUEUE rules and queue, or its qdisc, are removed, and pings behave as before",
         }
     }
@@ -236,8 +249,26 @@ impl Fault for Packets {
                 "set `corrupt` as well",
             );
         }
-        case.shaper();
-        if case.system.net().is_some_and(|net| net.slows()) && !self.only_slow() {
+        self.ports.check(case);
+        let own_links = case.system.net().is_some_and(|net| net.slows());
+        if own_links && !(self.ports.is_all() && self.clients.are_spared()) {
+            case.refuse(
+                format!(
+                    "{} controls its links itself, and can only slow whole links between nodes",
+                    case.system.name()
+                ),
+                "leave `ports` and `clients` out, or use a lab, hosts or containers",
+            );
+        } else if self.clients.check(case, &self.ports) {
+            case.shaper();
+        }
+        if self.clients == Clients::Only && self.at.iter().any(|it| it.write().contains(BETWEEN)) {
+            case.refuse(
+                format!("`clients: only` hits no link between nodes, which {BETWEEN} names"),
+                "name only the nodes whose clients are hit",
+            );
+        }
+        if own_links && !self.only_slow() {
             case.refuse(
                 format!(
                     "the links of {} can only delay and drop messages",
@@ -265,7 +296,8 @@ impl Fault for Packets {
 
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let size = view.nodes.len();
-        if size < 2 {
+        let only_clients = self.clients.are_alone(size);
+        if size < 2 && !only_clients {
             return Err(Skip("a single node has no links".into()));
         }
         let mut rng = Pcg64::seed_from_u64(seed);
@@ -283,37 +315,64 @@ impl Fault for Packets {
         let names = aimed(&aim, view, &mut rng, &mut notes)?;
         let at = |i: usize| names.contains(&view.nodes[i].name);
         let mut effects = Effects::new();
-        for from in 0..size {
+        for from in (0..size).filter(|_| !only_clients) {
             for to in (0..size).filter(|to| *to != from) {
                 if at(to) && is_far(from) || at(from) && is_far(to) && !self.one_way {
                     effects.insert((from, to), effect.clone());
                 }
             }
         }
-        let way = if self.one_way {
-            "on the way to"
-        } else {
-            "to and from"
+        let targets = self
+            .clients
+            .targets((view, size), &names, &self.ports, &mut notes)?;
+        let (called, client_ports, of_clients) = clients::describe(&targets);
+        let (way, of_clients) = match self.one_way {
+            true => ("on the way to", format!("from the clients to {of_clients}")),
+            false => (
+                "to and from",
+                format!("between the clients and {of_clients}"),
+            ),
         };
-        let mut plan = Plan::new(
-            Kind::Packets,
-            format!("{effect}, {way} {{{}}}", names.join(" ")),
-        );
-        plan.what
-            .extend(far.map(|it| format!(", only on the links with {{{}}}", it.join(" "))));
-        plan.nodes = names;
+        let ports = self.ports.named();
+        let mut plan = Plan::new(Kind::Packets, format!("{effect}, "));
+        if only_clients {
+            plan.what += &of_clients;
+            (plan.nodes, plan.ports) = (called, client_ports);
+        } else {
+            plan.what += &format!("{way} {{{}}}", names.join(" "));
+            plan.what
+                .extend(far.map(|it| format!(", only on the links with {{{}}}", it.join(" "))));
+            plan.what
+                .extend((!ports.is_empty()).then(|| format!(", {} only", Listed(ports))));
+            plan.what
+                .extend((!called.is_empty()).then(|| format!(", and {of_clients}")));
+            (plan.nodes, plan.ports) = (names, ports.to_vec());
+        }
         plan.notes = notes;
+        let place = |node| view.nodes.iter().position(|it| it == node);
+        let clients = Vec::from_iter(targets.iter().filter_map(|it| Some((place(it.node)?, it))));
+        let back = if self.one_way {
+            Effect::default()
+        } else {
+            effect.clone()
+        };
+        let wanted = Wanted {
+            effects,
+            ports,
+            clients,
+            on_clients: [effect, back],
+        };
         match &view.capabilities.shaper {
             Some(shaper) if hosts::are_shared(view, |it| shaper.addresses_of(it)) => {
-                hosts::shape(plan, view, seed, &effects)
+                hosts::shape(plan, view, seed, wanted)
             }
-            _ => shaping::shape(plan, Layer::Packets, view, seed, &effects),
+            _ => shaping::shape(plan, Layer::Packets, view, seed, &wanted),
         }
     }
 }
 
 /// Returns the nodes whose links are affected, in the cluster's order.
-fn aimed(
+pub(super) fn aimed(
     aim: &Aim,
     view: &View<'_>,
     rng: &mut Pcg64,
@@ -334,11 +393,7 @@ fn aimed(
             }
             names.clone()
         }
-        Aim::One => vec![
-            all.choose(rng)
-                .expect("there are at least two nodes")
-                .clone(),
-        ],
+        Aim::One => vec![all.choose(rng).expect("a cluster has a node").clone()],
         Aim::Minority if all.len() < 3 => {
             return Err(Skip(format!("{} nodes have no minority", all.len())));
         }

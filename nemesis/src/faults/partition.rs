@@ -5,6 +5,7 @@
 //! Packets are always dropped by their receiver. So a two-way cut consists of two one-way cuts, one at each end of the link.
 //! With `clients`, the isolated nodes also drop the packets of schism's clients. A partition in the shape of a ring or a bridge
 //! isolates no node. With these shapes, clients still reach every node, and the fault's plan has a note that says so.
+//! With `clients: only`, and on a single server, the nodes drop nothing else.
 
 use std::time::Duration;
 
@@ -16,15 +17,20 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     choice,
+    clients::{self, Clients},
     cut_probes::{needs, probes},
     hosts,
-    shapes::{defaults, drawn, in_order},
+    links::Links,
+    packets,
+    ports::{Listed, Ports},
+    shapes::{AssignedShape, defaults, drawn, in_order},
 };
 use crate::{
     Case, Kind, PROBE_PORT,
-    at::{Place, Shape, one_or_many},
+    at::{Aim, Place, Shape, one_or_many},
     net::{Flapping, flapping},
     plan::{About, Action, Ask, CLIENTS, Expect, Fault, Plan, Probe, Role, Skip, View},
+    scope::BETWEEN,
 };
 
 /// A fault that cuts links between nodes.
@@ -38,16 +44,18 @@ pub struct Partition {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Shape>,
-    /// Whether the isolated nodes are also cut off from schism's clients.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub clients: bool,
+    /// Whether the isolated nodes are also cut off from schism's clients. With `only`, and on a single server, no other link is cut, and
+    /// `at` takes [targets](#targets). The clients' link is the port that serves them, and those in `ports`; with `only`, these take its
+    /// place. The port at which schism logs in is never part of it.
+    #[serde(default, skip_serializing_if = "Clients::are_spared")]
+    pub clients: Clients,
     /// Whether packets at the cut are dropped or refused.
     #[serde(default, skip_serializing_if = "How::is_drop")]
     pub how: How,
-    /// The affected TCP and UDP ports. A packet is affected if its source port or its destination port is in the list. An empty
-    /// list means all packets.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub ports: Vec<u16>,
+    /// The affected TCP and UDP ports. A packet is affected if its source port or its destination port is in the list. With
+    /// `one`, each injection draws a port at which the servers call each other. The default is all packets.
+    #[serde(default, skip_serializing_if = "Ports::is_all")]
+    pub ports: Ports,
     /// The affected protocol: tcp, udp or icmp. The default is all protocols.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protocol: Option<Protocol>,
@@ -64,7 +72,7 @@ pub enum How {
     /// Packets are dropped, and the sender waits.
     #[default]
     Drop,
-    /// Packets are refused: TCP packets with a reset, and all others with an ICMP error.
+    /// Packets are refused: TCP packets with a reset, and all others with an ICMP error. An open connection ends with its next packet.
     Reject,
 }
 
@@ -82,22 +90,23 @@ const FLAPS: std::ops::RangeInclusive<Duration> =
 impl Fault for Partition {
     fn about(&self) -> About {
         About {
-            does: "cuts links between nodes, so that packets are dropped silently",
+            does: "cuts links between nodes, or between them and the clients, so that packets are dropped or refused",
             needs: "nftables or iptables on the nodes and root, or a system that cuts its links itself",
             verified: "connections across the cut fail, those within each side succeed, and packets are counted as dropped",
             healed: "schism's firewall table or chain is removed, and probes show that every link works",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
-        case.shapes(&self.at);
-        let own_links = case.system.net().is_some();
-        if self.clients && case.cluster.control_addresses.is_empty() && !own_links {
-            case.refuse(
-                "the address that clients come from is not known",
-                "leave `clients` out",
-            );
+        let (own_links, size) = (case.system.net().is_some(), case.cluster.nodes().len());
+        let only_clients = self.clients.are_alone(size);
+        if !self.clients.check(case, &self.ports) {
+            return;
         }
-        if !own_links && case.cluster.nodes().len() > 1 {
+        match only_clients {
+            true => self.check_targets(case),
+            false => case.shapes(&self.at),
+        }
+        if !own_links {
             case.packet_filter();
         }
         if own_links
@@ -117,22 +126,23 @@ impl Fault for Partition {
             );
         }
         let tcp = self.protocol.is_none_or(|only| only == Protocol::Tcp);
-        if self.protocol == Some(Protocol::Icmp) && !self.ports.is_empty() {
+        if self.protocol == Some(Protocol::Icmp) && !self.ports.is_all() {
             case.refuse(
                 "ICMP has no ports",
                 "leave `ports` out, or set `protocol: udp`",
             );
         }
-        if self.clients && !tcp {
+        if !self.clients.are_spared() && !tcp {
             case.refuse(
                 "clients use TCP, and would not be cut off",
                 "leave `clients` or `protocol` out",
             );
         }
-        let probed = tcp && self.how == How::Drop && self.ports.contains(&PROBE_PORT);
-        if self.ports.contains(&0) || probed {
+        self.ports.check(case);
+        if tcp && self.how == How::Drop && !only_clients && self.ports.named().contains(&PROBE_PORT)
+        {
             case.refuse(
-                format!("schism uses port {PROBE_PORT} to check that links work, and port 0 does not exist"),
+                format!("schism uses port {PROBE_PORT} to check that links work"),
                 "name the ports of the system under test",
             );
         }
@@ -159,11 +169,40 @@ impl Fault for Partition {
 
     fn wants_leader(&self, nodes: usize, has_leader: bool, seed: u64) -> bool {
         let mut rng = Pcg64::seed_from_u64(seed);
-        choice::draw(&self.at, defaults(nodes, has_leader), &mut rng) == Shape::Leader
+        choice::draw(&self.at, self.defaults(nodes, has_leader), &mut rng) == Shape::Leader
     }
 }
 
 impl Partition {
+    fn defaults(&self, size: usize, has_leader: bool) -> &'static [Shape] {
+        match self.clients.are_alone(size) {
+            true if has_leader && size > 1 => &[Shape::Leader, Shape::One],
+            true => &[Shape::One],
+            false => defaults(size, has_leader),
+        }
+    }
+
+    /// Refuses the shapes that say more than which nodes lose their clients.
+    fn check_targets(&self, case: &mut Case<'_>) {
+        let is_shape = |it: &&Shape| {
+            matches!(
+                it,
+                Shape::Halves | Shape::Ring | Shape::Bridge | Shape::OneWay
+            ) || it.write().contains(BETWEEN)
+        };
+        match self.at.iter().find(is_shape) {
+            Some(shape) => case.refuse(
+                format!(
+                    "`{shape}` is about links between nodes, but only that of the clients is cut"
+                ),
+                "use one, minority, majority, all, leader, or the names of nodes",
+            ),
+            None => case.aims(&Vec::from_iter(
+                self.at.iter().map(|it| Aim::read(&it.write())),
+            )),
+        }
+    }
+
     /// Plans a shape among the nodes of a `view`. Those of the `whole` cluster are hit too if they share their hosts.
     pub(super) fn plan_within<'a>(
         &self,
@@ -175,36 +214,41 @@ impl Partition {
             .net
             .ok_or_else(|| Skip("there is no way to cut links here".into()))?;
         let size = view.nodes.len();
-        if size < 2 {
+        let only_clients = self.clients.are_alone(whole.nodes.len());
+        if size < 2 && !only_clients {
             return Err(Skip("a single node cannot be partitioned".into()));
         }
         let mut rng = Pcg64::seed_from_u64(seed);
-        let shape = choice::draw(&self.at, defaults(size, view.has_leader), &mut rng);
+        let shape = choice::draw(&self.at, self.defaults(size, view.has_leader), &mut rng);
         let mut notes = Vec::new();
-        let drawn = drawn(&shape, view, &mut rng, &mut notes)?;
         let is_shared = hosts::are_shared(whole, |it| net.addresses(it));
-        let (drawn, view) = match is_shared {
-            true => (hosts::cut(&drawn, whole, &mut notes)?, whole),
-            false => (drawn, view),
-        };
-
-        let mut isolated: Vec<&Node> = drawn.order[..drawn.isolated].to_vec();
-        if self.clients {
-            if isolated.is_empty() {
-                notes.push("this shape isolates no node, so clients still reach every node".into());
-            } else if view.control_addresses.is_empty() && !view.own_links {
-                return Err(Skip(
-                    "clients cannot be cut off: the address they come from is not known".into(),
-                ));
-            }
+        let (drawn, view) = if only_clients {
+            let names = packets::aimed(&Aim::read(&shape.write()), view, &mut rng, &mut notes)?;
+            (uncut(whole, names), whole)
         } else {
-            isolated.clear();
+            let drawn = drawn(&shape, view, &mut rng, &mut notes)?;
+            match is_shared {
+                true => (hosts::cut(&drawn, whole, &mut notes)?, whole),
+                false => (drawn, view),
+            }
+        };
+        let names = Vec::from_iter(
+            drawn.order[..drawn.isolated]
+                .iter()
+                .map(|it| it.name.clone()),
+        );
+        if names.is_empty() && !self.clients.are_spared() {
+            notes.push("this shape isolates no node, so clients still reach every node".into());
         }
+        let targets =
+            self.clients
+                .targets((view, whole.nodes.len()), &names, &self.ports, &mut notes)?;
+        let isolated = Vec::from_iter(targets.iter().map(|it| it.node));
         let place = |node: &Node| drawn.order.iter().position(|n| n.name == node.name);
         let fault = view.fault_name();
         let manner = Manner {
             reject: self.how == How::Reject,
-            ports: self.ports.clone(),
+            ports: self.ports.named().to_vec(),
             protocol: self.protocol,
         };
         let mut actions = Vec::new();
@@ -222,11 +266,11 @@ impl Partition {
                 .map(|i| Peer::Node(drawn.order[i].clone()))
                 .collect();
             from.sort();
-            for node in isolated.iter().copied().filter(is_here) {
-                from.push(Peer::Clients {
+            for target in targets.iter().filter(|it| is_here(&it.node)) {
+                from.extend(target.ports.iter().map(|&port| Peer::Clients {
                     addresses: view.control_addresses.to_vec(),
-                    port: (view.client_port)(node),
-                });
+                    port,
+                }));
             }
             if from.is_empty() {
                 continue;
@@ -267,9 +311,10 @@ impl Partition {
                 },
             });
         }
-        let probes = probes(
+        let mut probes = probes(
             &fault, &manner, view, &drawn, &isolated, &actions, &mut rng, &mut notes,
         );
+        clients::aim(&mut probes, &targets);
         let mut cuts: Vec<(String, String)> = drawn
             .links
             .cut()
@@ -288,14 +333,17 @@ impl Partition {
                 .map(|name| view.nodes.iter().position(|n| n.name == *name))
                 .collect::<Vec<_>>()
         });
-        let mut what = drawn.what;
-        if !isolated.is_empty() {
-            what.push_str(", its clients cut off");
-        }
+        let (mut what, mut nodes, mut ports) = (drawn.what, drawn.nodes, manner.ports);
         let mut only: Vec<String> = self.protocol.iter().map(|p| p.word().to_owned()).collect();
-        if !self.ports.is_empty() {
-            let ports: Vec<_> = self.ports.iter().map(u16::to_string).collect();
-            only.push(format!("port {}", ports.join(", ")));
+        if only_clients {
+            (nodes, ports, what) = clients::describe(&targets);
+            what.insert_str(0, "clients | ");
+            sides.clear();
+        } else if !ports.is_empty() {
+            only.push(Listed(&ports).to_string());
+        }
+        if !only_clients && !isolated.is_empty() {
+            what.push_str(", its clients cut off");
         }
         if !only.is_empty() {
             what.push_str(&format!(", {} only", only.join(" ")));
@@ -311,7 +359,8 @@ impl Partition {
                 one_way: drawn.links.cut().any(|(a, b)| !drawn.links.severed(a, b)),
                 isolates_leader: drawn.isolates_leader,
             },
-            nodes: drawn.nodes,
+            nodes,
+            ports,
             sides,
             cuts,
             actions,
@@ -319,5 +368,19 @@ impl Partition {
             notes,
             ..Plan::new(Kind::Partition, what)
         })
+    }
+}
+
+/// Returns a shape that sets these nodes apart, but cuts no link between nodes.
+fn uncut<'a>(view: &View<'a>, nodes: Vec<String>) -> AssignedShape<'a> {
+    let mut order = Vec::from_iter(view.nodes);
+    order.sort_by_key(|it| !nodes.contains(&it.name));
+    AssignedShape {
+        isolated: nodes.len(),
+        links: Links::keeping(order.len(), |_, _| true),
+        order,
+        what: String::new(),
+        isolates_leader: false,
+        nodes,
     }
 }

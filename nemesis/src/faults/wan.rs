@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     regions::{self, Preset},
-    shaping::{self, Effects},
+    shaping::{self, Effects, Wanted},
 };
 use crate::{
     Case, Kind,
@@ -110,7 +110,10 @@ impl Fault for Wan {
         if self.jitter.is_some_and(|j| !(0.0..=100.0).contains(&j)) {
             case.refuse("jitter must be a percentage", "write `jitter: 5`");
         }
-        case.shaper();
+        match case.cluster.nodes().len() {
+            ..2 => case.refuse("a single node has no links", "use at least two nodes"),
+            _ => case.shaper(),
+        }
     }
 
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
@@ -142,6 +145,15 @@ impl Fault for Wan {
             .collect();
         let mut plan = Plan::new(Kind::Wan, places.join(", "));
         plan.nodes = view.names();
-        shaping::shape(plan, Layer::Distance, view, seed, &effects)
+        shaping::shape(
+            plan,
+            Layer::Distance,
+            view,
+            seed,
+            &Wanted {
+                effects,
+                ..Wanted::default()
+            },
+        )
     }
 }

@@ -17,18 +17,21 @@ pub(super) type Wires = Mutex<Traffic>;
 impl Injector {
     /// Takes note of the servers' connections, if the run has faults of the network. Call this before the first order.
     pub fn learn_connections(&self) {
-        self.traffic_on(&[]);
+        self.traffic_on(&[], &[]);
     }
 
     /// Checks that the servers' traffic does not go around the links that a plan cuts or shapes. Returns `None` if it has no such
     /// links, or if they have no addresses.
     pub(super) fn meets_traffic(&self, plan: &Plan) -> Option<ProbeResults> {
-        let links = [&plan.cuts[..], &plan.shaped].concat();
-        let met = (!links.is_empty()).then(|| self.traffic_on(&links))??;
+        let links = plan.links_of_nodes();
+        let met = (!links.is_empty()).then(|| self.traffic_on(&links, &plan.ports))??;
         Some(ProbeResults {
             ok: met.is_ok(),
             measured: Vec::new(),
             detail: match met {
+                Ok(0) if !plan.ports.is_empty() => {
+                    "no TCP connection of the servers is open at these ports".to_owned()
+                }
                 Ok(0) => "no connection of the servers is open on these links".to_owned(),
                 Ok(1) => "it hits 1 connection of the servers".to_owned(),
                 Ok(hit) => format!("it hits {hit} connections of the servers"),
@@ -37,7 +40,11 @@ impl Injector {
         })
     }
 
-    fn traffic_on(&self, links: &[(String, String)]) -> Option<Result<usize, String>> {
+    fn traffic_on(
+        &self,
+        links: &[(String, String)],
+        ports: &[u16],
+    ) -> Option<Result<usize, String>> {
         let nodes = self.cluster.nodes();
         if nodes.iter().all(|node| self.addresses(node).is_empty()) {
             return None;
@@ -72,7 +79,7 @@ impl Injector {
             clients: &Vec::from_iter(clients.filter_map(|it| it.parse().ok())),
         };
         let mut known = self.wires.lock();
-        Some(known.meets(&scene, links).map_err(|way| {
+        Some(known.meets(&scene, links, ports).map_err(|way| {
             let way = String::from_iter(way.chars().filter(|c| !c.is_control()));
             format!("the servers' traffic went around it: {way} (see cluster.addresses)")
         }))

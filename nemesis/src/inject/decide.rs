@@ -44,6 +44,9 @@ impl Injector {
         when: Option<String>,
     ) -> Result<(Arc<Plan>, Conditions, Facts), Declined> {
         let has_leader = self.system.primaries().is_some();
+        let known = || self.wires.lock().server_ports();
+        let drawn = spec.with_drawn_port(seed, self.cluster.nodes().len(), known);
+        let spec = &drawn.map_err(|Skip(why)| Declined::Anyway(why))?;
         let (mut scopes, aim) = (Scopes::of(&self.cluster, &*self.system), spec.aim_for(seed));
         let is_flat = grouped::is_flat(spec.kind(), aim.as_deref(), &scopes);
         let wants = spec
@@ -127,6 +130,9 @@ impl Injector {
             chores,
             silent,
             cut: plan.cut,
+            clients: plan.clients(),
+            only_clients: plan.hits_only_clients(),
+            ports: plan.ports.clone(),
             lasts: plan.lasts,
             ..spec.facts(seed, None)
         };

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use control::{Cluster, Command, ENDED_AT_ONCE, Error, Output, RemoteExt, TELLS};
+use control::{Cluster, Command, ENDED_AT_ONCE, Error, Output, RemoteExt, TELLS, meter};
 use history::fault::{Facts, NodeOutput};
 
 use crate::plan::{Action, Ask, Probe, Role};
@@ -169,6 +169,24 @@ pub(super) fn ask(cluster: &Cluster, probe: &Probe, within: Duration) -> Answer 
                 }
             })),
         },
+        Ask::Measure {
+            address,
+            port,
+            what,
+            requests,
+        } => {
+            let found = (address.as_str(), *port).to_socket_addrs();
+            let to = found.ok().and_then(|mut all| all.next());
+            let to = to.ok_or_else(|| format!("{address} has no address"));
+            match to.and_then(|to| meter::measure(*what, to, *requests)) {
+                Ok(said) => Answer::Output(Output {
+                    status: 0,
+                    stdout: said.into(),
+                    stderr: Vec::new(),
+                }),
+                Err(why) => Answer::Nothing(why),
+            }
+        }
     }
 }
 

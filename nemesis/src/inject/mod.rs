@@ -479,7 +479,7 @@ impl Injector {
         let is_inconclusive = |probe: &crate::Probe| {
             let node = match &probe.ask {
                 Ask::On { node, .. } => Some(node.as_str()),
-                Ask::Connect { .. } => None,
+                Ask::Connect { .. } | Ask::Measure { .. } => None,
             };
             self.registry.is_inconclusive(fault, plan, probe, node)
         };

@@ -12,7 +12,7 @@ use parking_lot::{Condvar, Mutex, MutexGuard};
 
 use crate::{
     Kind, Trouble,
-    plan::{Plan, Probe, Role},
+    plan::{CLIENTS, Plan, Probe, Role},
 };
 
 /// The faults in force.
@@ -72,7 +72,7 @@ impl FaultTable {
         let partitions = self
             .active
             .values()
-            .filter(|a| a.plan.kind == Kind::Partition);
+            .filter(|a| a.plan.kind == Kind::Partition && !a.plan.hits_only_clients());
         for (plan, group) in
             partitions.flat_map(|it| layout.groups().iter().map(move |group| (&it.plan, group)))
         {
@@ -212,7 +212,8 @@ impl Registry {
         {
             return true;
         }
-        // If two faults affect the same packets, measurements cannot separate their effects.
+        // If two faults affect the same packets, measurements cannot separate their effects. Other probes from the
+        // clients' machine have too little patience for a slow link.
         let shaped = |from: &String, to: &String| {
             others().any(|(_, active)| {
                 let links = &active.plan.shaped;
@@ -222,7 +223,7 @@ impl Registry {
             })
         };
         if let Some((from, to)) = &probe.link
-            && !plan.shaped.is_empty()
+            && (!plan.shaped.is_empty() || from == CLIENTS)
             && shaped(from, to)
         {
             return true;

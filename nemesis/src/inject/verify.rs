@@ -155,7 +155,7 @@ fn put(cluster: &Cluster, probes: &[&Probe], which: &[usize]) -> Vec<(usize, Ans
     for i in which {
         let node = match &probes[*i].ask {
             Ask::On { node, .. } => node.as_str(),
-            Ask::Connect { .. } => "",
+            Ask::Connect { .. } | Ask::Measure { .. } => "",
         };
         by_node.entry(node).or_default().push(*i);
     }
@@ -297,6 +297,7 @@ fn sum_up(
             }
             (Role::Inside, _) => parts.push(format!("{met}/{asked} inside passed")),
             (Role::Dropped, _) => parts.push(format!("packets dropped on {met}/{asked} nodes")),
+            (Role::Shaped, _) => parts.push(format!("packets shaped on {met}/{asked} nodes")),
             (Role::Client, Phase::During) => parts.push(format!(
                 "clients connected to {}/{asked} isolated nodes",
                 asked - met
@@ -347,7 +348,7 @@ fn place(probe: &Probe) -> String {
     match (&probe.link, &probe.ask) {
         (Some((from, to)), _) => format!("{from} to {to}"),
         (None, Ask::On { node, .. }) => node.clone(),
-        (None, Ask::Connect { address, .. }) => address.clone(),
+        (None, Ask::Connect { address, .. } | Ask::Measure { address, .. }) => address.clone(),
     }
 }
 

@@ -44,6 +44,8 @@ pub(crate) struct Traffic {
     used: BTreeSet<Link>,
     /// The ports at which servers have been called by other servers.
     ports: BTreeSet<u16>,
+    /// The ports at which servers have listened for other hosts.
+    listening: BTreeSet<u16>,
 }
 
 /// The way of one connection of a server.
@@ -71,12 +73,13 @@ pub(crate) struct Endpoints<'a> {
 }
 
 impl Traffic {
-    /// Takes note of the servers' connections. Returns how many of them use the links between the `affected` pairs of nodes, or where
-    /// the traffic goes instead.
+    /// Takes note of the servers' connections. Returns how many of them use the links between the `affected` pairs of nodes, and
+    /// one of the `ports` if there are any; or where the traffic goes instead.
     pub(crate) fn meets(
         &mut self,
         scene: &Endpoints<'_>,
         affected: &[(String, String)],
+        ports: &[u16],
     ) -> Result<usize, String> {
         let place = |name: &String| scene.node_sockets.iter().position(|it| it.name == *name);
         let affected = affected.iter();
@@ -86,16 +89,35 @@ impl Traffic {
         self.learn(scene, &routes);
         let is_hit = |route: &&Route| route.links.iter().any(|it| affected.contains(it));
         let (hit, spared): (Vec<_>, Vec<_>) = routes.iter().partition(is_hit);
+        let is_at_port = |route: &&Route| {
+            ports.is_empty() || matches!(route.to, Goal::Node(_, port, _) if ports.contains(&port))
+        };
         match spared
             .iter()
             .find_map(|it| self.around(scene, it, &affected))
         {
             Some(way) => Err(way),
-            None => Ok(hit.len()),
+            None => Ok(hit.into_iter().filter(is_at_port).count()),
         }
     }
 
+    /// Returns the ports at which the servers call each other. If they were never seen to, returns those at which they listen.
+    pub(crate) fn server_ports(&self) -> Vec<u16> {
+        let ports = if self.ports.is_empty() {
+            &self.listening
+        } else {
+            &self.ports
+        };
+        ports.iter().copied().collect()
+    }
+
     fn learn(&mut self, scene: &Endpoints<'_>, routes: &[Route]) {
+        let listeners = scene
+            .node_sockets
+            .iter()
+            .flat_map(|it| it.sockets.listeners());
+        let open = listeners.filter(|it| it.is_servers && !it.local.ip().is_loopback());
+        self.listening.extend(open.map(|it| it.local.port()));
         for route in routes {
             self.used.extend(&route.links);
             if let Goal::Node(_, port, true) = route.to {

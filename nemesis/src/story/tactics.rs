@@ -456,7 +456,12 @@ impl EpisodeGenerator {
             // Of two words in a row on the load, the later one counts.
             let is_load = |it: &Step| matches!(it.verb, Verb::Load | Verb::Steady | Verb::Quiet);
             self.steps.pop_if(|last| is_load(last) && is_load(&step));
+            // The partition of a single server is that of its clients, which only `inject` makes.
+            let lacks_peers = self.available.nodes.len() == 1
+                && kind == Some(Kind::Partition)
+                && !matches!(step.verb, Verb::Inject(_) | Verb::End(_));
             if kind.is_none_or(|it| self.has(it))
+                && !lacks_peers
                 && (self.available.has_switch || !step.needs_switch())
             {
                 self.steps.push(step);

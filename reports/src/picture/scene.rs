@@ -214,7 +214,8 @@ impl Band<'_> {
 
     /// Says who could not reach whom. The name of a partition in one direction says that itself.
     fn reach(&self, nodes: &[String]) -> Option<String> {
-        if self.fault.kind != "partition" || self.fault.facts.cut.one_way {
+        let facts = &self.fault.facts;
+        if self.fault.kind != "partition" || facts.cut.one_way || facts.only_clients {
             return None;
         }
         let nodes = by_side(nodes, std::slice::from_ref(self));

@@ -29,7 +29,8 @@ pub(super) struct Delayer {
     queue: Queue,
     copies: Option<Copies>,
     links: Vec<Link>,
-    by_address: BTreeMap<IpAddr, usize>,
+    /// The link of each peer, and whether it is the one that leads to the peer.
+    by_address: BTreeMap<(IpAddr, bool), usize>,
     waiting: BinaryHeap<Reverse<Waiting>>,
     rng: Pcg64,
     start: Instant,
@@ -45,6 +46,7 @@ struct Waiting {
     /// The new bytes of the packet, if it was damaged.
     instead: Option<Vec<u8>>,
     copy: Option<Vec<u8>>,
+    is_outgoing: bool,
 }
 
 /// The largest number of packets to take from the queue before checking the heap again.
@@ -62,7 +64,11 @@ impl Delayer {
         let mut by_address = BTreeMap::new();
         let mut links = Vec::new();
         for rule in rules {
-            by_address.extend(rule.from.into_iter().map(|ip| (ip, links.len())));
+            by_address.extend(
+                rule.peers
+                    .into_iter()
+                    .map(|ip| ((ip, rule.is_outgoing), links.len())),
+            );
             links.push(Link::new(rule.treatment));
         }
         Ok(Self {
@@ -113,8 +119,8 @@ impl Delayer {
             let Reverse(due) = self.waiting.pop().expect("`peek` just returned a packet");
             self.queue
                 .decide(due.id, Verdict::Accept, due.instead.as_deref())?;
-            if let (Some(copy), Some(copies)) = (due.copy, &self.copies) {
-                copies.send(&copy);
+            if let (Some(copy), Some(copies)) = (due.copy, &mut self.copies) {
+                copies.send(&copy, due.is_outgoing);
             }
         }
         Ok(())
@@ -125,11 +131,14 @@ impl Delayer {
         let Some(Held { id, bytes, length }) = self.queue.next()? else {
             return Ok(false);
         };
-        let link = packet::ends(bytes).and_then(|(from, _)| self.by_address.get(&from).copied());
-        let Some(link) = link.map(|i| &mut self.links[i]) else {
+        let ends = packet::ends(bytes).map(|(from, to)| [(from, false), (to, true)]);
+        let link = (ends.iter().flatten()).find_map(|end| self.by_address.get_key_value(end));
+        let is_copy = self.copies.as_mut().is_some_and(|it| it.is_back(bytes));
+        let Some((&(_, is_outgoing), &link)) = link.filter(|_| !is_copy) else {
             self.queue.decide(id, Verdict::Accept, None)?;
             return Ok(true);
         };
+        let link = &mut self.links[link];
         match link.fate(self.start.elapsed(), length, &mut self.rng) {
             Fate::Dropped => self.queue.decide(id, Verdict::Drop, None)?,
             Fate::Delivered { at, twice, damaged } => {
@@ -149,6 +158,7 @@ impl Delayer {
                     id,
                     instead,
                     copy,
+                    is_outgoing,
                 }));
             }
         }

@@ -5,8 +5,8 @@
 //! called the *delayer* decides whether and when each packet is delivered. The delayer sees packets after IP fragments have been
 //! reassembled.
 //!
-//! The delayer cannot run on the sending node. While delayed packets waited there, the sender's kernel would hold back further
-//! packets (TCP small queues). A delay would then also reduce the throughput of the link.
+//! The delayer takes the packets that its node sends only if the receivers are schism's clients, whose machine is never changed.
+//! While such packets wait, the kernel holds back further ones (TCP small queues), so a delay also reduces the throughput.
 //!
 //! ```text
 //! schism node packets start PID_FILE SEED QUEUE RULE…   starts the delayer, and prints the number of its queue
@@ -15,7 +15,7 @@
 //!
 //! QUEUE is the first number to try for the queue. Each RULE says what happens to the packets of some peers. WHAT is the quantity
 //! to measure, such as `delay` or `loss`. `measure` sends COUNT echo requests of SIZE bytes to ADDRESS, GAP_US microseconds apart.
-//! After the last request, it waits up to WAIT_MS milliseconds for the answers.
+//! It waits up to WAIT_MS milliseconds for the answers. If ADDRESS has a port, the requests are TCP handshakes.
 //!
 //! If the delayer dies, its queue disappears, and packets pass normally again. The delayer has a pid file, so a shell script can
 //! kill it. This module has no unsafe code: all system calls go through rustix.
@@ -24,16 +24,15 @@ mod copies;
 mod daemon;
 mod delayer;
 mod fate;
-mod meter;
 mod packet;
 mod queue;
 mod treatment;
 mod wire;
 
-use std::{ffi::OsString, path::Path, process::ExitCode, time::Duration};
+use std::{ffi::OsString, net::SocketAddr, path::Path, process::ExitCode, time::Duration};
 
+use control::meter::{self, Requests};
 use delayer::Delayer;
-use meter::Requests;
 
 /// Runs `schism node packets …`.
 #[expect(
@@ -97,8 +96,8 @@ fn measure(args: &[&str]) -> Result<String, String> {
         return Err("expected the arguments WHAT ADDRESS COUNT GAP_US SIZE WAIT_MS".to_owned());
     };
     let what = what.parse()?;
-    let to = address
-        .parse()
+    let to = (address.parse())
+        .or_else(|_| address.parse().map(|ip| SocketAddr::new(ip, 0)))
         .map_err(|_| format!("{address:?} is not an IP address"))?;
     let number = |text: &str, most: u64| match text.parse::<u64>() {
         Ok(n) if n <= most => Ok(n),
@@ -111,7 +110,5 @@ fn measure(args: &[&str]) -> Result<String, String> {
         size: number(size, 1_472)? as usize,
         wait: Duration::from_millis(number(wait, 60_000)?),
     };
-    meter::measure(to, requests)
-        .map_err(|e| format!("{to}: {e}"))?
-        .say(what)
+    meter::measure(what, to, requests)
 }

@@ -1,13 +1,15 @@
 //! Parses the command-line rules that say how `schism node packets` delays, drops or changes packets. Each argument is one rule:
 //! `10.0.0.2,fd00::2 delay=50000 jitter=10000 distribution=normal loss=5`. First come the source addresses, and then the effects
-//! on their packets. Times are in microseconds, probabilities in percent, and rates in bits per second.
+//! on their packets. Times are in microseconds, probabilities in percent, and rates in bits per second. With the word
+//! `outgoing`, the addresses are those of the receivers.
 
 use std::{net::IpAddr, str::FromStr, time::Duration};
 
-/// The treatment of packets from some addresses.
+/// The treatment of packets from some addresses, or to them.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Rule {
-    pub(super) from: Vec<IpAddr>,
+    pub(super) peers: Vec<IpAddr>,
+    pub(super) is_outgoing: bool,
     pub(super) treatment: Treatment,
 }
 
@@ -75,13 +77,14 @@ impl FromStr for Rule {
     type Err = BadRule;
 
     fn from_str(text: &str) -> Result<Self, BadRule> {
-        let mut words = text.split_whitespace();
-        let from = words
+        let mut words = text.split_whitespace().peekable();
+        let peers = words
             .next()
             .unwrap_or_default()
             .split(',')
             .map(|ip| ip.parse().map_err(|_| BadRule::Address(ip.to_owned())))
             .collect::<Result<_, _>>()?;
+        let is_outgoing = words.next_if_eq(&"outgoing").is_some();
         let mut treatment = Treatment::default();
         for word in words {
             let (name, value) = word
@@ -89,7 +92,11 @@ impl FromStr for Rule {
                 .ok_or_else(|| BadRule::Word(word.to_owned()))?;
             treatment.set(name, value)?;
         }
-        Ok(Self { from, treatment })
+        Ok(Self {
+            peers,
+            is_outgoing,
+            treatment,
+        })
     }
 }
 
@@ -149,7 +156,7 @@ mod tests {
             .parse()
             .unwrap();
         assert_eq!(
-            rule.from,
+            rule.peers,
             ["10.0.0.2", "fd00::2"].map(|ip| ip.parse::<IpAddr>().unwrap())
         );
         assert_eq!(

@@ -267,7 +267,8 @@ impl<'a> Excuses<'a> {
             && excuse.after.iter().all(|word| word != Excuse::ANY_NODE);
         let causes = |span: &&FaultSpan| {
             let is_here = span.nodes.iter().any(|node| node == trouble.node);
-            (excuse.after.iter()).any(|kind| *kind == span.kind || kind == "*")
+            (excuse.after.iter())
+                .any(|kind| *kind == span.kind && !span.facts.only_clients || kind == "*")
                 && (is_here || !is_local || self.terms.excuses_are_shared)
                 && span.began <= trouble.until
                 && span.healed.is_none_or(|healed| healed >= since)

@@ -49,6 +49,8 @@ pub struct Long {
     pub(super) keys: (usize, Vec<Key>),
     /// The number of calls that count as served.
     pub(super) served: u64,
+    /// The number of calls that the system should have served, and has not.
+    pub(super) missed: u64,
 
     /// What a reader must know about the limits of the check.
     pub(super) warning: Cause,
@@ -140,6 +142,7 @@ fn survey<O: Codec>(
         service: found.service,
         keys: found.keys,
         served: found.served,
+        missed: found.missed,
     };
     Ok(Some((
         Read {

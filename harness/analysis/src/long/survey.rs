@@ -43,6 +43,8 @@ pub(super) struct Survey<'a, O: Codec> {
     stride: u64,
     calls: u64,
     served: u64,
+    missed: u64,
+    names: Nodes,
     corrupt: u32,
     has_changed: bool,
     /// For each key, whether a final read of it has succeeded.
@@ -66,6 +68,7 @@ pub(super) struct Found<O: Codec> {
     pub(super) service: Service,
     pub(super) keys: (usize, Vec<Key>),
     pub(super) served: u64,
+    pub(super) missed: u64,
     pub(super) durability: Option<Durability<O>>,
 }
 
@@ -100,6 +103,8 @@ impl<'a, O: Codec> Survey<'a, O> {
             stride: 1,
             calls: 0,
             served: 0,
+            missed: 0,
+            names: nodes.clone(),
             corrupt: 0,
             has_changed: false,
             keys: HashMap::new(),
@@ -111,8 +116,7 @@ impl<'a, O: Codec> Survey<'a, O> {
 
     /// Returns whether a call is the first of a kind that a checker of every run looks for.
     fn is_first(&mut self, call: &Span<O>) -> bool {
-        let is_served = Available::is_served(call.outcome.status());
-        self.served += u64::from(is_served);
+        self.served += u64::from(Available::is_served(call.outcome.status()));
         let is_first = match &call.outcome {
             Outcome::Ok(_) => {
                 (self.classifier.changes)(&call.call)
@@ -122,7 +126,9 @@ impl<'a, O: Codec> Survey<'a, O> {
                 let faults = &self.circumstances.faults;
                 let is_corrupt = Intact { faults }.suspects(&call.row()) && self.corrupt < CORRUPT;
                 self.corrupt += u32::from(is_corrupt);
-                is_corrupt || !is_served && self.served + 1 == self.calls
+                let is_missed = Available::is_missed(&call.row(), &self.names, faults);
+                self.missed += u64::from(is_missed);
+                is_corrupt || is_missed && self.missed == 1
             }
         };
         is_first || self.calls <= FIRST
@@ -180,6 +186,7 @@ impl<'a, O: Codec> Survey<'a, O> {
             service: self.meter.finish(),
             keys: (all, missed),
             served: self.served,
+            missed: self.missed,
             durability: self.durability,
         }
     }

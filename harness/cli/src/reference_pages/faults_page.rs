@@ -126,6 +126,8 @@ impl Source {
                 "Aim" => "[targets](#targets)".to_owned(),
                 "Shape" => "[shapes](#shapes-of-a-partition)".to_owned(),
                 "bool" => "`true` or `false` (the default)".to_owned(),
+                "Clients" => "`false` (the default), `true` or `only`".to_owned(),
+                "Ports" => "a list of numbers, or `one`".to_owned(),
                 "Time" => "a time".to_owned(),
                 "TimeRange" => "a time or a range".to_owned(),
                 "String" => "a text".to_owned(),

@@ -12,6 +12,15 @@ pub struct Facts {
     /// How a partition has cut the links.
     #[serde(skip_serializing_if = "Cut::is_plain")]
     pub cut: Cut,
+    /// The nodes whose link with the clients was cut or disturbed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub clients: Vec<String>,
+    /// Whether the fault hit only links with the clients, and none between nodes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub only_clients: bool,
+    /// The ports to which a fault of the network was limited.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ports: Vec<u16>,
     /// How the disk failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trouble: Option<Trouble>,

@@ -145,6 +145,7 @@ impl Swarm {
                 now,
                 setup,
                 version,
+                nodes,
                 kinds: safe,
                 ..
             },
@@ -166,6 +167,8 @@ impl Swarm {
                 _ if RARE.iter().any(|it| it.0 == kind) => 0.0,
                 // These take long, and the tour has no use for them.
                 Kind::RollingRestart | Kind::CrashLoop | Kind::Packets => 0.3 * f64::from(!is_tour),
+                // The only link of a single server is that of its clients.
+                Kind::Partition if *nodes == 1 => 0.4 * f64::from(!is_tour),
                 _ if is_tour => 1.0,
                 _ if !has_episodes => 0.4,
                 // Without these, few tactics would be left.
@@ -189,6 +192,7 @@ impl Swarm {
             sampler,
             now,
             abilities,
+            nodes,
             ..
         } = draft;
         let (every, lasting) = sampler
@@ -218,6 +222,9 @@ impl Swarm {
                 }
                 _ => json!({ "every": format!("{every}s"), "for": lasting }),
             };
+            for (option, value) in self.links(sampler, *kind, *nodes, !now.tour.is_empty()) {
+                fault[option] = value;
+            }
             // One chore may repair what another has damaged.
             if *kind == Kind::Maintenance && now.tour.is_empty() {
                 let share = |chore: &String| {

@@ -4,6 +4,7 @@
 
 mod crashes;
 mod faults;
+mod links;
 mod load;
 
 use std::{
@@ -16,7 +17,7 @@ use config::{Config, Layers, Origin, SWEEP, Schedule};
 use exit::Failure;
 use generator::Seed;
 use kit::Deployment;
-use nemesis::Kind;
+use nemesis::{FaultSpec, Kind};
 use registry::{RegisteredTarget, TargetKind};
 use reports::hunt::{Covered, Evidence, Requirement};
 use run::{
@@ -403,7 +404,9 @@ impl Swarm {
         })?;
         if !self.is_free("faults")
             && nodes == 1
-            && self.config.faults.kinds().iter().any(needs_peers)
+            && self.config.faults.0.iter().any(|it| {
+                needs_peers(&it.fault.kind()) && it.fault.clients().is_none_or(|it| it.are_spared())
+            })
         {
             return Err(Failure::usage("these faults need more than one node"));
         }
@@ -672,7 +675,10 @@ impl Swarm {
         // The survey says nothing about an operation that only other options offer.
         let allowed =
             self.survey.faults.contains(&kind) || offered(&self.survey.abilities) == Some(false);
-        allowed && offered(abilities) != Some(false) && (nodes > 1 || !needs_peers(&kind))
+        let has_link = self.survey.has_ports && FaultSpec::of(kind).clients().is_some();
+        allowed
+            && offered(abilities) != Some(false)
+            && (nodes > 1 || has_link || !needs_peers(&kind))
     }
 }
 

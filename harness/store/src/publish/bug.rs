@@ -139,9 +139,17 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
     let story: Vec<StepRecord> = lines(&dir.path().join(StepRecord::FILE)).unwrap_or_default();
     let begins = |at: &usize| matches!(story[*at].step.verb, Verb::Episode(_));
     facts.episodes = (0..story.len()).filter(begins).collect();
+    let order = |told: &StepRecord| {
+        let fault = report
+            .faults
+            .iter()
+            .find(|it| Some(it.span.id) == told.fault);
+        let links = fault.map(|it| fault_words::of_links(&it.span.facts));
+        fault_words::of_step(told) + &links.unwrap_or_default()
+    };
     facts.story = story
         .iter()
-        .map(|it| (it.at, fault_words::of_step(it), it.fault))
+        .map(|it| (it.at, order(it), it.fault))
         .collect();
     let events = fault_events(&dir.path().join(FAULTS)).unwrap_or_default();
     for event in &events {

@@ -1,6 +1,7 @@
 //! Says how to cause each kind of fault by hand, and what it assumes, for the readers of a bug report.
 
 use files::duration::Time;
+use history::fault::Facts;
 use nemesis::{
     Filesystem, Kind,
     story::{Role, StepRecord, Verb, While},
@@ -22,6 +23,22 @@ pub(super) fn of_step(told: &StepRecord) -> String {
             order(told)
         ),
     }
+}
+
+/// Says which links and ports a fault has hit, as further sentences of its step. Says nothing if it took whole links between nodes.
+pub(super) fn of_links(facts: &Facts) -> String {
+    let ports = Vec::from_iter(facts.ports.iter().map(u16::to_string)).join(", ");
+    let nodes = facts.clients.join(", ");
+    let mut words = String::new();
+    if facts.only_clients {
+        words = format!(" Hit only the link between the clients and {nodes}, at port {ports}.");
+    } else if !ports.is_empty() {
+        words = format!(" Between the nodes, hit only port {ports}.");
+    }
+    if !facts.only_clients && !nodes.is_empty() {
+        words += &format!(" Also hit the link between the clients and {nodes}.");
+    }
+    words
 }
 
 fn order(

@@ -1,11 +1,15 @@
 //! Finds out how each node can shape packets, and measures the round-trip times between the nodes. A node shapes packets either
 //! with the kernel's netem (`tc`) or with the *delayer*. The delayer is schism's own tool, and is based on NFQUEUE.
 
-use std::{collections::BTreeMap, net::IpAddr, time::Duration};
+use std::{
+    collections::BTreeMap,
+    net::{IpAddr, SocketAddr},
+    time::Duration,
+};
 
 use control::{Cluster, Command};
 
-use super::{Method, Shaper};
+use super::{Method, OTHER_PORT, Shaper};
 use crate::{
     faults::hosts,
     net::{Addresses, Containers, NoFilter, detect::unusable},
@@ -30,6 +34,7 @@ pub(crate) fn detect(
     let mut shaper = Shaper::new(found.means, found.delayer, addresses, BTreeMap::new());
     shaper.containers = containers;
     shaper.round_trips = round_trips(cluster, helper, &shaper)?;
+    shaper.answers_at_other_port = answers_at_other_port(cluster, helper, &shaper);
     Ok(match found.doubles {
         true => shaper,
         false => shaper.without_doubling(),
@@ -106,6 +111,30 @@ fn means(
         }]),
         (false, false) => Err(refused),
     }
+}
+
+/// Returns whether each node gets an answer from the next at [`OTHER_PORT`]. A firewall may keep it back.
+fn answers_at_other_port(
+    cluster: &Cluster,
+    helper: &BTreeMap<String, String>,
+    shaper: &Shaper,
+) -> bool {
+    let nodes = cluster.nodes();
+    let answers = cluster.on_each(nodes, |node, remote| {
+        let next = nodes.iter().cycle().skip_while(|it| *it != node).nth(1);
+        let to = next.and_then(|it| shaper.address(it));
+        let Some((helper, to)) = helper.get(&node.name).zip(to) else {
+            return Ok(false);
+        };
+        let to = SocketAddr::new(to, OTHER_PORT).to_string();
+        let ask = Command::new([
+            helper, "node", "packets", "measure", "delay", &to, "1", "0", "0", "500",
+        ]);
+        Ok(remote
+            .exec(&shaper.within(node, ask.root().idempotent()))?
+            .success())
+    });
+    answers.into_iter().all(|it| it.unwrap_or(false))
 }
 
 const ROUND_TRIPS: &str = r#"

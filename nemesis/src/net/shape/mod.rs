@@ -4,6 +4,8 @@
 //! Otherwise, schism's own *delayer* (`schism node packets`) shapes them at the receiver. Schism checks once which method the
 //! nodes support. It also measures the normal round-trip time between every two nodes. Later measurements are compared with these
 //! times.
+//!
+//! The link with schism's clients has only one end that may be changed. So both methods shape both of its directions on the node.
 
 mod delayer;
 mod detect;
@@ -12,7 +14,7 @@ mod netem;
 
 use std::{collections::BTreeMap, fmt, net::IpAddr, time::Duration};
 
-use control::{Command, Node};
+use control::{Command, Node, Protocol};
 pub(crate) use detect::detect as detect_shaper;
 pub use effect::BadRate;
 pub(crate) use effect::{Distribution, Effect, Rate};
@@ -49,13 +51,54 @@ pub struct Shaper {
     addresses: Addresses,
     containers: Containers,
     round_trips: BTreeMap<(String, String), Duration>,
+    /// Whether the nodes answer each other at [`OTHER_PORT`].
+    answers_at_other_port: bool,
 }
 
-/// The effect on the link to another node, and all addresses of that node.
+/// A port that no server uses: that of the discard protocol (RFC 863). Its refusals show that a fault spares other ports than its own.
+pub(crate) const OTHER_PORT: u16 = 9;
+
+/// Some packets of a node.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Flow<'a> {
+    /// Those that it sends to a peer (netem) or receives from it (delayer). If there are ports, only TCP and UDP from or to one of them.
+    Peer(&'a Node, &'a [u16]),
+    /// Those from the clients at these addresses to these TCP ports.
+    FromClients(&'a [String], &'a [u16]),
+    /// The answers to those.
+    ToClients(&'a [String], &'a [u16]),
+}
+
+/// The effect on one direction of a link.
 #[derive(Debug, Clone, PartialEq)]
 struct ShapedLink {
+    /// All addresses of the other end.
     peers: Vec<IpAddr>,
+    /// Whether the packets go to the other end, or come from it.
+    is_outgoing: bool,
+    /// The ports of which a packet must have one. An empty list means all packets.
+    ports: Vec<Port>,
     effect: Effect,
+}
+
+/// A port of a packet.
+#[derive(Debug, Clone, Copy, PartialEq)]
+struct Port {
+    protocol: Protocol,
+    /// [`FROM`] or [`TO`].
+    end: &'static str,
+    number: u16,
+}
+
+/// The source port and the destination port, as both tc and iptables call them.
+const FROM: &str = "sport";
+const TO: &str = "dport";
+
+impl ShapedLink {
+    /// Returns the addresses of the other end as one word.
+    fn addresses(&self) -> String {
+        Vec::from_iter(self.peers.iter().map(ToString::to_string)).join(",")
+    }
 }
 
 /// The commands that apply shaping on a node, undo it, and check whether it is in force.
@@ -64,6 +107,18 @@ pub(crate) struct ShapingCommands {
     pub(crate) undo: Command,
     /// Prints `in force`, `gone`, or an error.
     pub(crate) state: Command,
+    /// Prints the number of packets that were shaped.
+    pub(crate) count: Command,
+}
+
+impl Method {
+    /// Returns the end of a link `(from, to)` that shapes it, and then the other end.
+    pub(crate) fn ends<T>(self, (from, to): (T, T)) -> (T, T) {
+        match self {
+            Self::Netem => (from, to),
+            Self::Delayer => (to, from),
+        }
+    }
 }
 
 impl fmt::Display for Method {
@@ -90,6 +145,7 @@ impl Shaper {
             addresses,
             containers: Containers::default(),
             round_trips,
+            answers_at_other_port: false,
         }
     }
 
@@ -135,6 +191,11 @@ impl Shaper {
             .copied()
     }
 
+    /// Returns a port at which the nodes answer each other, and which is not among these.
+    pub(crate) fn port_besides(&self, ports: &[u16]) -> Option<u16> {
+        (self.answers_at_other_port && !ports.contains(&OTHER_PORT)).then_some(OTHER_PORT)
+    }
+
     /// Returns all addresses of a node.
     pub(crate) fn addresses_of(&self, node: &Node) -> Vec<IpAddr> {
         self.containers.all(node, &self.addresses)
@@ -156,34 +217,33 @@ impl Shaper {
         housed.map(|it| it.name.clone()).collect()
     }
 
-    /// Returns the commands that shape the packets between `node` and each of these peers. They affect the packets that `node`
-    /// sends (netem) or receives (delayer).
+    /// Returns the commands that shape the packets of these flows on `node`.
     pub(crate) fn shaping_commands(
         &self,
         (means, layer): (Method, Layer),
         fault: &str,
         (node, helper): (&Node, &str),
         seed: u64,
-        peers: &[(&Node, &Effect)],
+        flows: &[(Flow<'_>, &Effect)],
     ) -> ShapingCommands {
-        let treated: Vec<ShapedLink> = peers
-            .iter()
-            .map(|(peer, effect)| ShapedLink {
-                peers: self.addresses_of(peer),
-                effect: (*effect).clone(),
-            })
-            .collect();
+        let treated = Vec::from_iter(
+            flows
+                .iter()
+                .map(|(flow, effect)| self.link(means, *flow, effect)),
+        );
         let name = &node.name;
         let commands = match means {
             Method::Netem => ShapingCommands {
                 apply: netem::apply(fault, name, &treated),
                 undo: netem::undo(fault, name),
                 state: netem::state(fault, name),
+                count: netem::count(fault, name),
             },
             Method::Delayer => ShapingCommands {
                 apply: delayer::apply(layer, fault, name, helper, seed, &treated),
                 undo: delayer::undo(layer, fault, name),
                 state: delayer::state(layer, fault, name),
+                count: delayer::count(layer, fault, name),
             },
         };
         match self.containers.get(node) {
@@ -191,8 +251,40 @@ impl Shaper {
                 apply: container.cut(fault, commands.apply),
                 undo: container.unshape(fault, commands.undo),
                 state: container.shaped(fault, commands.state),
+                count: container.within(commands.count),
             },
             None => commands,
+        }
+    }
+
+    fn link(&self, means: Method, flow: Flow<'_>, effect: &Effect) -> ShapedLink {
+        let clients = |names: &[String]| {
+            Vec::from_iter(names.iter().flat_map(|it| self.addresses.of(it)).copied())
+        };
+        let (tcp, both) = (&[Protocol::Tcp][..], &[Protocol::Tcp, Protocol::Udp][..]);
+        let (peers, is_outgoing, protocols, ends, numbers) = match flow {
+            Flow::Peer(node, ports) => {
+                let (is_outgoing, ends) = (means == Method::Netem, &[TO, FROM][..]);
+                (self.addresses_of(node), is_outgoing, both, ends, ports)
+            }
+            Flow::FromClients(names, ports) => (clients(names), false, tcp, &[TO][..], ports),
+            Flow::ToClients(names, ports) => (clients(names), true, tcp, &[FROM][..], ports),
+        };
+        let mut ports = Vec::new();
+        for &number in numbers {
+            for &protocol in protocols {
+                ports.extend(ends.iter().map(|&end| Port {
+                    protocol,
+                    end,
+                    number,
+                }));
+            }
+        }
+        ShapedLink {
+            peers,
+            is_outgoing,
+            ports,
+            effect: effect.clone(),
         }
     }
 }
@@ -232,6 +324,7 @@ mod tests {
         peers: &[(&Node, &Effect)],
     ) -> ShapingCommands {
         let n1 = node(1);
+        let peers = &Vec::from_iter(peers.iter().map(|it| (Flow::Peer(it.0, &[]), it.1)));
         shaper(means).shaping_commands((means, layer), "f3", (&n1, "/opt/schism"), 9, peers)
     }
 
@@ -245,8 +338,8 @@ mod tests {
             [
                 "/run/schism/packets/f3-n1.tc",
                 "schism-f3",
-                "10.0.0.2,fd00::2 netem limit 100000 delay 40000us",
-                "10.0.0.3,fd00::3 netem limit 100000 delay 70000us",
+                "egress 10.0.0.2,fd00::2 all netem limit 100000 delay 40000us",
+                "egress 10.0.0.3,fd00::3 all netem limit 100000 delay 70000us",
             ]
         );
         assert_eq!(commands.undo.argv[4..], commands.apply.argv[4..6]);
@@ -262,7 +355,15 @@ mod tests {
         ] {
             let commands = shaping_commands(Method::Delayer, layer, &[(&n2, &delay(40))]);
             let place = [table, "schism_f3", "/run/schism/packets/f3-n1.pid"];
-            let rest = ["/opt/schism", "9", queue, "10.0.0.2,fd00::2 delay=40000"];
+            let filters =
+                "iptables PREROUTING -s 10.0.0.2 ! -i lo;ip6tables PREROUTING -s fd00::2 ! -i lo";
+            let rest = [
+                "/opt/schism",
+                "9",
+                queue,
+                filters,
+                "10.0.0.2,fd00::2 delay=40000",
+            ];
             assert_eq!(commands.apply.argv[4..], [&place[..], &rest].concat());
             assert_eq!(commands.undo.argv[4..], place);
         }

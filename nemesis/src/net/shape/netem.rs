@@ -3,23 +3,28 @@
 //!
 //! Filters on the devices that lead to the other nodes (the peers) send the packets for a peer through an `ifb` device of the fault.
 //! There, each peer has an `htb` class with a `netem`. The packets then go on to the device's own qdisc. (Other tools use a `prio`
-//! qdisc, which has only sixteen bands.)
+//! qdisc, which has only sixteen bands.) The packets that come from schism's clients take the same detour, from the device's ingress.
 
-use control::Command;
+use control::{Command, Protocol};
 
 use super::{Method, ShapedLink};
+
+/// The beginning of all scripts. Defines `filters`, which lists those of the device `$dev`.
+const COMMON: &str = r#"
+state=$1 through=$2
+filters() { for hook in egress ingress; do tc filter show dev "$dev" $hook 2>/dev/null; done; }"#;
 
 /// Defines `off`, which removes our filters from each device that has a file `$state.DEVICE`, and then the `ifb` device `$through`.
 /// The file says `ours` if the `clsact` qdisc, on which filters hang, was added for them. The filters have the priorities 23556 and 23558.
 const OFF: &str = r#"
-state=$1 through=$2
 off() {
     for file in "$state".*; do
         [ -e "$file" ] || continue
         dev=${file#"$state".}
-        for priority in 23556 23558; do tc filter del dev "$dev" egress prio $priority 2>/dev/null; done
-        filters=$(tc filter show dev "$dev" egress 2>/dev/null; tc filter show dev "$dev" ingress 2>/dev/null)
-        case $filters in
+        for hook in egress ingress; do
+            for priority in 23556 23558; do tc filter del dev "$dev" $hook prio $priority 2>/dev/null; done
+        done
+        case $(filters) in
             *"$through"*) echo "cannot remove the filters from $dev" >&2; return 1 ;;
             '') ! grep -q ours "$file" || tc qdisc del dev "$dev" clsact 2>/dev/null ;;
         esac
@@ -31,48 +36,55 @@ off() {
 }
 "#;
 
-/// Adds a netem qdisc for each peer. Each argument after the second describes one peer: its comma-separated addresses, a space,
-/// and the effects. Only the first address needs a route.
+/// Adds a netem qdisc for each link. Each argument after the second describes one: `egress` or `ingress`, the comma-separated addresses
+/// of its other end, its ports, and the effects. The ports are `all`, or a list such as `6/dport/80,17/sport/53`, with the numbers of
+/// their protocols. One of the addresses needs a route. tc-u32(8) finds ports only behind an IP header of the usual length.
 const ON: &str = r#"
 fail() { off; exit 1; }
 off || exit 1
 shift 2
 mkdir -p "${state%/*}" && ip link add "$through" up type ifb && tc qdisc add dev "$through" root handle 1: htb || fail
 minor=0
-for effect; do
+for link; do
     minor=$((minor + 1))
     class=1:$(printf %x $minor)
-    peers=${effect%% *} does=${effect#* }
+    way=${link%% *}; link=${link#* }
+    peers=${link%% *}; link=${link#* }
+    ports=${link%% *} does=${link#* } routed=
+    case $way in egress) end=dst ;; *) end=src ;; esac
     tc class add dev "$through" parent 1: classid $class htb rate 32gbit quantum 60000 &&
         tc qdisc add dev "$through" parent $class $does || fail
     for to in $(printf '%s' "$peers" | tr , ' '); do
         dev=$(ip -o route get "$to" 2>/dev/null)
-        case $dev in
-            *" dev "*) dev=${dev#* dev } dev=${dev%% *} ;;
-            *) [ "$to" != "${peers%%,*}" ] && continue; echo "there is no route to $to" >&2; fail ;;
-        esac
+        case $dev in *" dev "*) dev=${dev#* dev }; dev=${dev%% *} routed=1 ;; *) continue ;; esac
         if [ ! -e "$state.$dev" ]; then
-            case $(tc filter show dev "$dev" egress) in *" pref 2355"[68]" "*) echo "$dev is under another packet fault" >&2; fail ;; esac
+            case $(filters) in *" pref 2355"[68]" "*) echo "$dev is under another packet fault" >&2; fail ;; esac
             case $(tc qdisc show dev "$dev") in
                 *"qdisc clsact "*) : >"$state.$dev" ;;
+                *"qdisc ingress "*) echo "$dev has an ingress qdisc, which leaves no room for filters of outgoing packets" >&2; false ;;
                 *) echo ours >"$state.$dev" && tc qdisc add dev "$dev" clsact ;;
             esac || fail
         fi
         case $to in
-            *:*) filter="protocol ipv6 prio 23558 u32 match ip6 dst $to/128" ;;
-            *) filter="protocol ip prio 23556 u32 match ip dst $to/32" ;;
+            *:*) ip=ip6 address="protocol ipv6 prio 23558 u32 match ip6 $end $to/128" ;;
+            *) ip=ip address="protocol ip prio 23556 u32 match ip $end $to/32" ;;
         esac
-        tc filter add dev "$through" parent 1: $filter flowid $class &&
-            tc filter add dev "$dev" egress $filter action mirred egress redirect dev "$through" || fail
+        for port in $(printf '%s' "$ports" | tr , ' '); do
+            filter=$address rest=${port#*/}
+            [ "$port" = all ] || filter="$address match $ip protocol ${port%%/*} 0xff match $ip ${rest%/*} ${rest#*/} 0xffff"
+            tc filter add dev "$through" parent 1: $filter flowid $class &&
+                tc filter add dev "$dev" $way $filter action mirred egress redirect dev "$through" || fail
+        done
     done
+    [ -n "$routed" ] || { echo "there is no route to $peers" >&2; fail; }
 done"#;
 
 const STATE: &str = r#"
-state=$1 through=$2 seen=
+seen=
 for file in "$state".*; do
     [ -e "$file" ] || continue
     dev=${file#"$state".}
-    case $(tc filter show dev "$dev" egress) in *"$through"*) seen=1 ;; *) echo "$dev has lost its filters"; exit ;; esac
+    case $(filters) in *"$through"*) seen=1 ;; *) echo "$dev has lost its filters"; exit ;; esac
 done
 if [ -n "$seen" ]; then echo "in force"; else echo gone; fi"#;
 
@@ -84,26 +96,53 @@ fn words(fault: &str, node: &str) -> [String; 2] {
     ]
 }
 
-/// Returns the command that applies effects such as delay or loss to the packets that a node sends to other nodes.
+/// Returns the command that applies effects such as delay or loss to the packets of these links.
 pub(super) fn apply(fault: &str, node: &str, treated: &[ShapedLink]) -> Command {
-    let effects = treated.iter().map(|ShapedLink { peers, effect }| {
-        let to: Vec<_> = peers.iter().map(ToString::to_string).collect();
-        format!("{} {}", to.join(","), effect.netem())
+    let effects = treated.iter().map(|link| {
+        let way = if link.is_outgoing {
+            "egress"
+        } else {
+            "ingress"
+        };
+        let ports = link.ports.iter().map(|port| {
+            let protocol = if port.protocol == Protocol::Tcp {
+                6
+            } else {
+                17
+            };
+            format!("{protocol}/{}/{}", port.end, port.number)
+        });
+        let ports = match link.ports.is_empty() {
+            true => "all".to_owned(),
+            false => Vec::from_iter(ports).join(","),
+        };
+        format!("{way} {} {ports} {}", link.addresses(), link.effect.netem())
     });
     let fixed = words(fault, node);
-    Command::script(&format!("{OFF}{ON}"), fixed.into_iter().chain(effects))
-        .root()
-        .idempotent()
+    Command::script(
+        &format!("{COMMON}{OFF}{ON}"),
+        fixed.into_iter().chain(effects),
+    )
+    .root()
+    .idempotent()
 }
 
 pub(super) fn undo(fault: &str, node: &str) -> Command {
-    Command::script(&format!("{OFF}off"), words(fault, node))
+    Command::script(&format!("{COMMON}{OFF}off"), words(fault, node))
         .root()
         .idempotent()
 }
 
 pub(super) fn state(fault: &str, node: &str) -> Command {
-    Command::script(STATE, words(fault, node))
+    Command::script(&format!("{COMMON}{STATE}"), words(fault, node))
+        .root()
+        .idempotent()
+}
+
+pub(super) fn count(fault: &str, node: &str) -> Command {
+    // The root qdisc comes first.
+    let script = r#"tc -s qdisc show dev "$2" | sed -n 's/^ *Sent [0-9]* bytes \([0-9]*\) pkt.*/\1/p' | head -n 1"#;
+    Command::script(script, words(fault, node))
         .root()
         .idempotent()
 }

@@ -42,7 +42,7 @@ fn judge(traffic: &mut Traffic, nodes: [&[&str]; 3]) -> Result<usize, String> {
         node_sockets: &node_sockets,
         clients: &[CLIENTS.parse().unwrap()],
     };
-    traffic.meets(&scene, &[("n2".into(), "n1".into())])
+    traffic.meets(&scene, &[("n2".into(), "n1".into())], &[])
 }
 
 fn met(nodes: [&[&str]; 3]) -> Result<usize, String> {

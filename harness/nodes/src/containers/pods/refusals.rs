@@ -115,7 +115,8 @@ impl Wish<'_> {
             let instead = "ask for a role that allows it, or use partition";
             refuse(&ENDING, (why, instead.to_owned()));
         }
-        let clients = |fault: &FaultSpec| matches!(fault, FaultSpec::Partition(p) if p.clients);
+        let clients =
+            |fault: &FaultSpec| matches!(fault, FaultSpec::Partition(p) if !p.clients.are_spared());
         if self.faults.0.iter().any(|track| clients(&track.fault)) {
             let why = "clients cannot be cut off from pods".to_owned();
             refuse(&[Kind::Partition], (why, "leave `clients` out".to_owned()));
