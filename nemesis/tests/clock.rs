@@ -239,7 +239,9 @@ impl Asked for Action {
     fn probe_command(&self) -> Command {
         match &self.probe.ask {
             schism_nemesis::Ask::On { command, .. } => command.clone(),
-            schism_nemesis::Ask::Connect { .. } => panic!("a clock probe must be a node command"),
+            schism_nemesis::Ask::Connect { .. } | Ask::Measure { .. } => {
+                panic!("a clock probe must be a node command")
+            }
         }
     }
 }

@@ -4,7 +4,7 @@
 //! The tests need root, `unshare`, `nsenter`, `ip`, `tc` and `ping`.
 
 use control::Command;
-use schism_nemesis::{Ask, FaultSpec, Method, TrackSpec};
+use schism_nemesis::{Ask, FaultSpec, Faults, Method, Role, TrackSpec};
 use support::{
     eventually,
     shaping::{planned, shaping},
@@ -17,13 +17,10 @@ mod nightly {
 
     use super::*;
 
-    /// Replaces netem with a token bucket filter in the `tc` commands, so that the test also works on kernels without netem. The
+    /// Returns a function that replaces netem with a token bucket filter in the `tc` commands, so that the test also works on kernels without netem. The
     /// bucket is smaller than any packet, so the filter drops every packet that it gets. These losses show which packets netem would
     /// get. Everything else uses the kernel's real traffic control.
-    #[test]
-    #[ignore = "needs root, nft, iptables, tc and ping"]
-    fn netem_affects_only_packets_to_the_chosen_peers_and_keeps_the_qdiscs() {
-        let world = World::new(4, four);
+    fn shim() -> impl Fn(&Command) -> Command {
         let bin = tempfile::tempdir().unwrap();
         let tc = bin.path().join("tc");
         let shim = r#"#!/bin/sh
@@ -37,7 +34,7 @@ exec /usr/sbin/tc "$@"
         std::fs::write(&tc, shim).unwrap();
         let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
         std::fs::set_permissions(&tc, mode).unwrap();
-        let with_shim = |command: &Command| {
+        move |command: &Command| {
             let mut command = command.clone();
             let path = format!(
                 "PATH={}:/usr/sbin:/usr/bin:/sbin:/bin",
@@ -45,7 +42,75 @@ exec /usr/sbin/tc "$@"
             );
             command.argv.splice(0..0, ["env".to_owned(), path]);
             command
+        }
+    }
+
+    #[test]
+    #[ignore = "needs root, nft, iptables, tc and bash"]
+    fn netem_affects_only_the_chosen_ports_and_both_directions_of_the_clients() {
+        let (world, with_shim) = (World::new(2, four), shim());
+        let (capabilities, nodes) = (shaping(2, Method::Netem), [world.node(1), world.node(2)]);
+        // Returns whether n1 answers the clients and n2, each at port 1 and 2380, by IPv4 and IPv6 alike.
+        let answers = || {
+            let calls = [&world.outer, &world.spaces[1]].map(|from| [(from, 1), (from, 2380)]);
+            Vec::from_iter(calls.as_flattened().iter().map(|(from, port)| {
+                let [by_four, by_six] = [four(1), six(1)].map(|to| {
+                    let words = from.enter();
+                    let mut call = std::process::Command::new(&words[0]);
+                    call.args(&words[1..])
+                        .args(["timeout", "0.7", "bash", "-c"]);
+                    let call = call.arg(format!(": </dev/tcp/{to}/{port}"));
+                    call.output().unwrap().status.code() == Some(1)
+                });
+                (by_four == by_six).then_some(by_four)
+            }))
         };
+        let filters = || world.run(1, &Command::new(["tc", "qdisc", "show"]));
+        eventually("the bridge forwards", || answers() == [Some(true); 4]);
+        let before = filters();
+        for (options, way, expected) in [
+            ("ports: [2380]", "egress", [true, true, true, false]),
+            ("clients: only", "ingress", [false, true, true, true]),
+            ("clients: only", "egress", [false, true, true, true]),
+            (
+                "clients: only, ports: [2380]",
+                "ingress",
+                [true, false, true, true],
+            ),
+        ] {
+            let faults = format!("packets: {{ at: n1, duplicate: 5, {options} }}");
+            let faults: Faults = serde_yaml::from_str(&faults).unwrap();
+            let plan = planned(&faults.0[0].fault, &nodes, &capabilities, 3, 1);
+            let mut action = plan.actions[0].clone();
+            // Either direction alone must stop a handshake.
+            let other = if way == "egress" {
+                "ingress "
+            } else {
+                "egress "
+            };
+            action.apply.argv.retain(|it| !it.starts_with(other));
+            world.run(1, &with_shim(&action.apply));
+            assert_eq!(answers(), expected.map(Some), "{options}, {way}");
+            let count = plan.probes.iter().find(|it| it.role == Role::Shaped);
+            for probe in [&action.probe, count.unwrap()] {
+                let Ask::On { command, .. } = &probe.ask else {
+                    panic!("the probe must be a command on a node");
+                };
+                let said = world.run(1, command);
+                assert!(said == "in force" || said.parse::<u64>().is_ok(), "{said}");
+            }
+            world.run(1, &action.undo);
+            assert_eq!(
+                (answers(), filters()),
+                (vec![Some(true); 4], before.clone())
+            );
+        }
+    }
+
+    #[test]
+    #[ignore = "needs root, nft, iptables, tc and ping"]
+    fn netem_affects_only_packets_to_the_chosen_peers_and_keeps_the_qdiscs() {
+        let (world, with_shim) = (World::new(4, four), shim());
         let capabilities = shaping(4, Method::Netem);
         let nodes: Vec<_> = (1..=4).map(|i| world.node(i)).collect();
         let spec: FaultSpec = "packets@n1".parse::<TrackSpec>().unwrap().fault;

@@ -91,7 +91,11 @@ fn invalid_faults_are_refused_with_a_remedy() {
         ),
         ("partition: { how: reject }", "cuts its links itself"),
         ("partition: { flap: 1ms }", "write `flap: 500ms`"),
-        ("partition: { ports: [22] }", "name the ports of the system"),
+        ("partition: { ports: [0] }", "name the ports of the system"),
+        (
+            "partition: { clients: only }",
+            "use a lab, hosts or containers",
+        ),
     ] {
         let said = refusals(fault);
         assert!(said.iter().any(|s| s.contains(word)), "{fault}: {said:?}");
@@ -101,9 +105,9 @@ fn invalid_faults_are_refused_with_a_remedy() {
 
 #[test]
 fn packet_faults_survive_a_yaml_round_trip() {
-    let text = "packets: { at: leader, delay: 50ms, jitter: 10ms, distribution: normal, loss: 2.5, rate: 1mbit, one-way: true }
+    let text = "packets: { at: leader, delay: 50ms, jitter: 10ms, distribution: normal, loss: 2.5, rate: 1mbit, one-way: true, ports: one, clients: only }
 wan: { preset: fibre, regions: [a, b], round-trips: { a: { b: 80ms } } }
-partition: { how: reject, ports: [2380], flap: 500ms }";
+partition: { how: reject, ports: [2380], clients: true, flap: 500ms }";
     let faults: Faults = serde_yaml::from_str(text).unwrap();
     let written = serde_yaml::to_string(&faults).unwrap();
     let again: Faults = serde_yaml::from_str(&written).unwrap();

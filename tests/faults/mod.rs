@@ -20,6 +20,7 @@ mod health;
 mod installs;
 mod leases;
 mod libfaketime;
+mod links;
 mod members;
 mod moments;
 mod nodes;

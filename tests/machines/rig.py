@@ -17,7 +17,7 @@ SSH += ["-o", "ConnectTimeout=20", "-o", "ControlMaster=auto", "-o", "ControlPer
 # Prints all that a fault may change. The one file that schism keeps between runs is in /var/cache/schism.
 STATE = r"""
 nft -s list ruleset; tc qdisc | sed 's/ refcnt [0-9]*//'; ip -br link
-for card in eth0 eth1; do tc filter show dev $card egress; done
+for card in eth0 eth1; do tc filter show dev $card egress; tc filter show dev $card ingress; done
 grep -E 'schism|loop' /proc/mounts
 systemctl is-active chrony systemd-timesyncd etcd
 systemctl --failed --no-legend --plain

@@ -2,6 +2,8 @@
 
 import json
 import re
+import socket
+import time
 
 import pytest
 from rig import (
@@ -106,6 +108,52 @@ def test_effects(schism, prepare, group):
     run.works()
     for number, kind in enumerate(GROUPS[group]):
         see(run, number, kind)
+    run.interrupt()
+
+
+def from_clients(port: int) -> float:
+    """Returns the least time in which db2 accepts or refuses a connection from this machine."""
+
+    def once() -> float:
+        began = time.monotonic()
+        with socket.socket() as call:
+            call.settimeout(10)
+            call.connect_ex(("db2", port))
+        return time.monotonic() - began
+
+    return min(once() for _ in range(2))
+
+
+def from_peer(address: str, port: int) -> float:
+    """Returns the same for a connection from db2 to db1."""
+    call = f"began=$EPOCHREALTIME; (: </dev/tcp/{address}/{port}) 2>/dev/null; echo $began $EPOCHREALTIME"
+    times = [line.split() for line in on(2, f"{call}; {call}").splitlines()]
+    return min(float(end) - float(began) for began, end in times)
+
+
+def test_netem_delays_one_port_and_the_clients_but_not_the_login(schism) -> None:
+    delay = {"at": "n2", "delay": "300ms"}
+    faults = [{"packets": delay | {"ports": [2380]}}, {"packets": delay | {"clients": "only", "ports": [22, 2379]}}]
+    run = schism(sequence(*faults, lasting="30s"))
+    run.works()
+
+    def slow() -> set[str]:
+        seconds = {
+            "peer": from_peer("10.77.1.11", 2380),
+            "peer by IPv6": from_peer("fd77:1::11", 2380),
+            "peer at another port": from_peer("10.77.1.11", 2379),
+            "clients": from_clients(2379),
+            "login": from_clients(22),
+        }
+        # Only a delay in both directions adds up to this.
+        return {name for name, took in seconds.items() if took > 0.55}
+
+    for number, expected in enumerate([{"peer", "peer by IPv6"}, {"clients"}]):
+        assert "netem" in run.step(number, "plan")
+        run.step(number, "verify")
+        assert slow() == expected
+    run.step(1, "heal-verify")
+    assert slow() == set()
     run.interrupt()
 
 

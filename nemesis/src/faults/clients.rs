@@ -7,15 +7,14 @@
 use std::{net::ToSocketAddrs as _, time::Duration};
 
 use control::{
-    Command, Node, RemoteExt as _,
+    Node,
     meter::{self, Requests, What},
 };
 use serde::{Deserialize, Serialize};
 
 use super::ports::{Listed, Ports};
 use crate::{
-    Case, FaultSpec,
-    net::OTHER_PORT,
+    Case, DISCARD, FaultSpec, HostNetwork,
     plan::{Ask, Expect, Probe, Role, Skip, View},
 };
 
@@ -71,9 +70,11 @@ pub struct ClientLink {
     login_port: Option<u16>,
     /// The port that serves clients as a container has it inside, if the node is one.
     inside_port: Option<u16>,
+    /// Whether the clients call a forwarded port, which answers handshakes itself.
+    is_forwarded: bool,
     /// The time of a handshake without any fault.
     pub(super) round_trip: Duration,
-    /// Whether the node answers at [`OTHER_PORT`].
+    /// Whether the node answers at [`DISCARD`].
     answers_at_other_port: bool,
 }
 
@@ -108,7 +109,7 @@ impl Clients {
             Self::Spared if size > 1 => return true,
             Self::Too if size > 1 && own_links => return true,
             Self::Spared if own_links => (
-                "a cluster of one node has no links".to_owned(),
+                "a cluster of one node has no links to cut".to_owned(),
                 "use at least two nodes, or kill and pause",
             ),
             Self::Spared => (
@@ -141,14 +142,15 @@ impl Clients {
                 let port = system.client_port(node);
                 let inside_port = remote.container().map(|it| it.inside(port));
                 let is_host = inside_port.is_none();
-                // The variable has the address and the port of the client, and then those of the server: see ssh(1).
-                let ask = Command::script::<&str>(r#"echo "${SSH_CONNECTION##* }""#, []);
-                let login = is_host.then(|| remote.run(&ask.idempotent())).transpose()?;
+                let login = is_host.then(|| HostNetwork::of(remote)).transpose()?;
+                let is_forwarded = cluster.forwarded.contains_key(&node.name);
+                let direct = |port| (!is_forwarded).then(|| handshake(node, port))?;
                 Ok(ClientLink {
-                    login_port: login.map(|it| it.text().parse().unwrap_or(SSH)),
+                    login_port: login.map(|it| it.login_port.unwrap_or(SSH)),
                     inside_port,
-                    round_trip: handshake(node, port).unwrap_or_default(),
-                    answers_at_other_port: is_host && handshake(node, OTHER_PORT).is_some(),
+                    is_forwarded,
+                    round_trip: direct(port).unwrap_or_default(),
+                    answers_at_other_port: is_host && direct(DISCARD).is_some(),
                 })
             });
             match found.into_iter().collect::<Result<Vec<_>, _>>() {
@@ -266,7 +268,7 @@ impl Target<'_> {
 
     /// Returns a port at which the node answers the clients' machine, and which is not hit.
     pub(super) fn spared_port(&self) -> Option<u16> {
-        (self.link.answers_at_other_port && !self.ports.contains(&OTHER_PORT)).then_some(OTHER_PORT)
+        (self.link.answers_at_other_port && !self.ports.contains(&DISCARD)).then_some(DISCARD)
     }
 }
 
@@ -278,7 +280,9 @@ pub(super) fn aim(probes: &mut Vec<Probe>, targets: &[Target<'_>]) {
             address: target.node.address.clone(),
             port,
         };
-        probe.ask = at(target.ports[0]);
+        if !target.link.is_forwarded {
+            probe.ask = at(target.ports[0]);
+        }
         spared = spared.or(target.spared_port().map(|port| Probe {
             role: Role::Inside,
             ask: at(port),

@@ -26,7 +26,7 @@ use super::{
     shapes::{AssignedShape, defaults, drawn, in_order},
 };
 use crate::{
-    Case, Kind, PROBE_PORT,
+    Case, Kind,
     at::{Aim, Place, Shape, one_or_many},
     net::{Flapping, flapping},
     plan::{About, Action, Ask, CLIENTS, Expect, Fault, Plan, Probe, Role, Skip, View},
@@ -139,13 +139,6 @@ impl Fault for Partition {
             );
         }
         self.ports.check(case);
-        if tcp && self.how == How::Drop && !only_clients && self.ports.named().contains(&PROBE_PORT)
-        {
-            case.refuse(
-                format!("schism uses port {PROBE_PORT} to check that links work"),
-                "name the ports of the system under test",
-            );
-        }
         if self
             .flap
             .is_some_and(|Time(period)| !FLAPS.contains(&period))

@@ -289,6 +289,19 @@ pub(super) fn probes(
         }
     }
     for (turn, (at, target)) in wanted.clients.iter().take(MOST_PROBES).enumerate() {
+        if let Some((address, port)) = view.capabilities.forwarded.get(&target.node.name).cloned() {
+            // A forwarded port answers handshakes itself, and calls the node only after one is complete.
+            counting.insert(*at);
+            all.push(Probe {
+                role: Role::Effect,
+                ask: Ask::Connect { address, port },
+                during: Expect::Anything,
+                after: Expect::Anything,
+                link: None,
+                needs: Vec::new(),
+            });
+            continue;
+        }
         let measures = || RoundTrip::new(target.link.round_trip, on_clients).measures(false);
         let probe = |port, role, measure| from_clients(shaper, target, port, role, measure);
         for measure in measures() {

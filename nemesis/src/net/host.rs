@@ -21,6 +21,8 @@ pub struct HostNetwork {
     pub login_from: Option<IpAddr>,
     /// The address at which that login arrives.
     pub login_at: Option<IpAddr>,
+    /// The port at which it arrives.
+    pub login_port: Option<u16>,
 }
 
 impl HostNetwork {
@@ -54,6 +56,7 @@ impl HostNetwork {
             addresses: all.filter(|ip| is_usable(ip) && !is_local(ip)).collect(),
             login_from: login(0),
             login_at: login(2),
+            login_port: after("login ").and_then(|it| it.split(' ').nth(3)?.parse().ok()),
         }
     }
 

@@ -29,7 +29,7 @@ pub use fence::Fence;
 pub(crate) use flap::{Flapping, flapping};
 pub use host::HostNetwork;
 pub use shape::{BadRate, Method, Shaper};
-pub(crate) use shape::{Distribution, Effect, Flow, Layer, OTHER_PORT, Rate, detect_shaper};
+pub(crate) use shape::{Distribution, Effect, Flow, Layer, Rate, detect_shaper};
 
 /// The packet filters of all nodes.
 #[derive(Debug, Clone)]

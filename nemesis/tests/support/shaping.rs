@@ -48,7 +48,7 @@ pub fn planned(
     let view = View {
         fault: FaultId(fault),
         nodes,
-        control_addresses: &[],
+        control_addresses: &[four(100), six(100)],
         client_port: &|_| 1,
         net: None,
         own_links: false,

@@ -14,6 +14,7 @@ fn swarm(target: &str, set: &[(&str, Value)]) -> Swarm {
     let mut swarm = Swarm::new(layers, Some("memory.json".into())).unwrap();
     let survey = Survey {
         faults: Kind::ALL.to_vec(),
+        has_ports: true,
         nodes: ["n1", "n2", "n3"].map(String::from).into(),
         abilities: Abilities {
             has_states: true,
@@ -57,6 +58,31 @@ fn plans(target: &str, set: &[(&str, Value)], count: usize) -> (Swarm, Vec<Plan>
     let plans = plans.map(|plan| plan.unwrap_or_else(|e| panic!("{target}: {e}")));
     let plans = plans.collect();
     (swarm, plans)
+}
+
+#[cfg(feature = "usual")]
+#[test]
+fn network_faults_take_ports_and_clients_and_a_single_server_has_only_its_clients() {
+    let drawn = |nodes: u8| {
+        let plans = plans("etcd", &[("cluster.lab", nodes.into())], 60).1;
+        let plans = plans.iter().filter(|it| it.nodes == usize::from(nodes));
+        let faults = plans.flat_map(|it| it.layers.config().unwrap().faults.0);
+        let faults = faults.filter(|it| it.fault.clients().is_some());
+        BTreeSet::from_iter(faults.map(|it| {
+            let (kind, all) = (it.fault.kind().word(), json!(it.fault));
+            format!("{kind} {} {}", all[kind]["clients"], all[kind]["ports"])
+        }))
+    };
+    let both = |each: &[&str]| {
+        let of = |kind| each.iter().map(move |it| format!("{kind} {it}"));
+        BTreeSet::from_iter(["packets", "partition"].into_iter().flat_map(of))
+    };
+    let only = r#""only" null"#;
+    assert_eq!(drawn(1), both(&[only]));
+    assert_eq!(
+        drawn(3),
+        both(&[only, "true null", r#"null "one""#, "null null"])
+    );
 }
 
 /// A caveat without conditions means that the options alone break a promise.

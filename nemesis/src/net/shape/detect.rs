@@ -9,8 +9,9 @@ use std::{
 
 use control::{Cluster, Command};
 
-use super::{Method, OTHER_PORT, Shaper};
+use super::{Method, Shaper};
 use crate::{
+    DISCARD,
     faults::hosts,
     net::{Addresses, Containers, NoFilter, detect::unusable},
 };
@@ -113,7 +114,7 @@ fn means(
     }
 }
 
-/// Returns whether each node gets an answer from the next at [`OTHER_PORT`]. A firewall may keep it back.
+/// Returns whether each node gets an answer from the next at [`DISCARD`]. A firewall may keep it back.
 fn answers_at_other_port(
     cluster: &Cluster,
     helper: &BTreeMap<String, String>,
@@ -126,7 +127,7 @@ fn answers_at_other_port(
         let Some((helper, to)) = helper.get(&node.name).zip(to) else {
             return Ok(false);
         };
-        let to = SocketAddr::new(to, OTHER_PORT).to_string();
+        let to = SocketAddr::new(to, DISCARD).to_string();
         let ask = Command::new([
             helper, "node", "packets", "measure", "delay", &to, "1", "0", "0", "500",
         ]);

@@ -20,6 +20,7 @@ pub use effect::BadRate;
 pub(crate) use effect::{Distribution, Effect, Rate};
 
 use super::{Addresses, Containers};
+use crate::DISCARD;
 
 /// A method of shaping packets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,12 +52,9 @@ pub struct Shaper {
     addresses: Addresses,
     containers: Containers,
     round_trips: BTreeMap<(String, String), Duration>,
-    /// Whether the nodes answer each other at [`OTHER_PORT`].
+    /// Whether the nodes answer each other at [`DISCARD`].
     answers_at_other_port: bool,
 }
-
-/// A port that no server uses: that of the discard protocol (RFC 863). Its refusals show that a fault spares other ports than its own.
-pub(crate) const OTHER_PORT: u16 = 9;
 
 /// Some packets of a node.
 #[derive(Debug, Clone, Copy)]
@@ -193,7 +191,7 @@ impl Shaper {
 
     /// Returns a port at which the nodes answer each other, and which is not among these.
     pub(crate) fn port_besides(&self, ports: &[u16]) -> Option<u16> {
-        (self.answers_at_other_port && !ports.contains(&OTHER_PORT)).then_some(OTHER_PORT)
+        (self.answers_at_other_port && !ports.contains(&DISCARD)).then_some(DISCARD)
     }
 
     /// Returns all addresses of a node.
@@ -258,9 +256,7 @@ impl Shaper {
     }
 
     fn link(&self, means: Method, flow: Flow<'_>, effect: &Effect) -> ShapedLink {
-        let clients = |names: &[String]| {
-            Vec::from_iter(names.iter().flat_map(|it| self.addresses.of(it)).copied())
-        };
+        let clients = |names| self.addresses.of_clients(names);
         let (tcp, both) = (&[Protocol::Tcp][..], &[Protocol::Tcp, Protocol::Udp][..]);
         let (peers, is_outgoing, protocols, ends, numbers) = match flow {
             Flow::Peer(node, ports) => {
