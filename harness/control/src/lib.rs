@@ -16,6 +16,8 @@ mod health;
 pub mod interrupt;
 mod layout;
 mod local;
+mod mark;
+mod memory_file;
 #[doc(hidden)]
 pub mod meter;
 mod node;
@@ -47,6 +49,7 @@ pub use health::{
 };
 pub use layout::{Group, Layout, Owners};
 pub use local::Local;
+pub use memory_file::MemoryFile;
 pub use node::Node;
 pub use parcel::Parcel;
 pub use quote::{Unquotable, quote};
@@ -54,6 +57,6 @@ pub use quote::{Unquotable, quote};
 pub use remote::brief;
 pub use remote::{Error, Remote, RemoteExt};
 pub use sockets::{Socket, Sockets};
-pub use ssh::{Auth, Endpoint, HostKeys, Password, Ssh};
+pub use ssh::{Auth, Endpoint, HostKeys, OpenSsh, Password, Ssh};
 pub use token::{pin_tokens, token};
 pub use upgrades::Upgrades;

@@ -26,7 +26,8 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
         terminal,
         worst: Exit::Pass,
     };
-    if args.what.is_none() && args.node.is_empty() && args.lab.is_none() && args.faults.is_none() {
+    let has_nodes = !args.node.is_empty() || args.lab.is_some();
+    if args.what.is_none() && !has_nodes && args.faults.is_none() && args.set.is_empty() {
         page.this_machine();
         return Ok(Exit::Pass);
     }
@@ -38,6 +39,7 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
         ssh_user: args.ssh_user.clone(),
         ssh_key: args.ssh_key.clone(),
         known_hosts: args.known_hosts.clone(),
+        set: args.set.clone(),
         ..RunArgs::default()
     };
     let (config, _) = Config::resolve(&said)?;
@@ -199,10 +201,10 @@ impl Page<'_> {
         let root = remote.run(&Command::new(["true"]).root().idempotent());
         match &root {
             Ok(_) => self.good(node, "root"),
-            Err(e) => self.bad(
-                &format!("{node}: no root access: {e}"),
-                "log in as root, or give the user passwordless sudo",
-            ),
+            Err(control::Error::Sudo { reason, .. }) => {
+                self.bad(&format!("{node}: no root access"), reason)
+            }
+            Err(e) => self.bad(&format!("{node}: no root access"), &e.to_string()),
         }
         let has = |program: &str| needs::is_on(remote, program);
         match ["nft", "iptables"].into_iter().find(|filter| has(filter)) {

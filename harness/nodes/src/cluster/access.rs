@@ -166,7 +166,6 @@ impl Access {
                 let Logins {
                     mut endpoints,
                     mut hosts,
-                    trusted,
                 } = Logins::of(nodes, ssh)?;
                 for (at, spec) in nodes.iter().enumerate() {
                     if let Some(ip) = addresses.get(&name_of(at, spec)) {
@@ -176,13 +175,6 @@ impl Access {
                 }
                 let mut reached = connect_all(endpoints, own_addresses(&hosts));
                 reached.cluster.has_firewalls = true;
-                for failure in &mut reached.failures {
-                    if let control::Error::HostKey { node, reason } = failure
-                        && let Some(files) = trusted.get(node.as_str())
-                    {
-                        *reason = files.advise(reason);
-                    }
-                }
                 Ok(reached)
             }
         }

@@ -4,7 +4,6 @@ pub mod access;
 pub mod addresses;
 pub mod clients;
 pub mod deployed;
-mod known_hosts;
 pub mod lease;
 pub mod logins;
 pub mod namespaces;
