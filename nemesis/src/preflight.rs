@@ -532,7 +532,7 @@ impl Case<'_> {
         if self.refused.len() > before {
             return;
         }
-        match net::detect_shaper(self.cluster, &self.capabilities.helper) {
+        match net::detect_shaper(self.cluster, self.system, &self.capabilities.helper) {
             Ok(shaper) => self.capabilities.shaper = Some(Arc::new(shaper)),
             Err(none) => {
                 for NoFilter { node, why, instead } in none {

@@ -107,12 +107,18 @@ impl<'a> Hosts<'a> {
     /// Writes a configuration for these hosts. `cluster` has further keys of that section.
     fn configure(&self, target: &str, cluster: &str, rest: &str) {
         let nodes = NODES.join(", ");
-        let text = format!("target: {target}\ncluster: {{ nodes: [{nodes}], {cluster} }}\n{rest}\n");
+        let text =
+            format!("target: {target}\ncluster: {{ nodes: [{nodes}], {cluster} }}\n{rest}\n");
         self.lab.shell.write("schism.yaml", &text);
     }
 
     fn schism(&self, args: &[&str]) -> Ended {
-        ended(self.near(PROGRAM).args(args).output().expect("schism starts"))
+        ended(
+            self.near(PROGRAM)
+                .args(args)
+                .output()
+                .expect("schism starts"),
+        )
     }
 
     /// Runs these faults one after the other, and checks that each is verified and healed.
@@ -121,7 +127,9 @@ impl<'a> Hosts<'a> {
         let run = self.schism(&["run"]).code(0);
         let records = self.lab.shell.records("faults.jsonl");
         for step in ["verify", "heal-verify"] {
-            let good = records.iter().filter(|it| it["step"] == step && it["ok"] == true);
+            let good = records
+                .iter()
+                .filter(|it| it["step"] == step && it["ok"] == true);
             assert_eq!(good.count(), faults.len(), "{step}: {records:#?}");
         }
         assert!(!self.on_each("nft list tables").contains("schism"));
@@ -142,7 +150,9 @@ fn script(faults: &[&str]) -> String {
     let line = |(at, fault)| format!("{{ at: {}s, inject: {{ {fault} }}, for: 4s }}", at * 6 + 1);
     let lines = Vec::from_iter(faults.iter().enumerate().map(line)).join(", ");
     let time = faults.len() * 6;
-    format!("schedule: {{ script: [{lines}] }}\nrun: {{ time: {time}s, rate: 30/s, op_timeout: 1s }}")
+    format!(
+        "schedule: {{ script: [{lines}] }}\nrun: {{ time: {time}s, rate: 30/s, op_timeout: 1s }}"
+    )
 }
 
 const CUT_WITH_CLIENTS: &str = "partition: { at: n2, clients: true }";
@@ -193,8 +203,13 @@ launch:
     #[ignore = "needs root, sshd, nft and etcd"]
     fn all_faults_of_the_network_work_where_nodes_admit_each_other_to_one_port_only() {
         let (_alone, shell) = (root::alone(&["etcd"]), Shell::new());
-        let hosts = Hosts::up(&shell, &format!("ProxyCommand ssh -F .ssh/config -W %h:%p {GATE}"));
-        hosts.close("tcp dport 2380 accept; ip saddr != 10.77.0.1-10.77.0.3 tcp dport 2379 accept; reject");
+        let hosts = Hosts::up(
+            &shell,
+            &format!("ProxyCommand ssh -F .ssh/config -W %h:%p {GATE}"),
+        );
+        hosts.close(
+            "tcp dport 2380 accept; ip saddr != 10.77.0.1-10.77.0.3 tcp dport 2379 accept; reject",
+        );
         let faults = [
             "partition: { at: n1, how: reject, clients: true }",
             "partition: { at: n2, ports: [2380] }",
@@ -204,7 +219,11 @@ launch:
             "wan: {}",
         ];
         hosts.survive("etcd", "", &faults);
-        hosts.configure("etcd", "", "schedule: { story: [calls 2, cut n1, calls 2, heal] }");
+        hosts.configure(
+            "etcd",
+            "",
+            "schedule: { story: [calls 2, cut n1, calls 2, heal] }",
+        );
         hosts.schism(&["run"]).code(0);
     }
 
@@ -215,7 +234,10 @@ launch:
         let hosts = Hosts::behind(&shell, "10.77.0.1");
         for fault in [CUT_WITH_CLIENTS, DELAY] {
             hosts.configure("etcd", "", &script(&[fault]));
-            hosts.schism(&["run"]).code(2).says("n1: schism logs in to n2 through it");
+            hosts
+                .schism(&["run"])
+                .code(2)
+                .says("n1: schism logs in to n2 through it");
         }
         assert!(!tables(&hosts.lab).contains("schism"));
     }
@@ -232,7 +254,10 @@ launch:
         hosts.schism(&["doctor", "schism.yaml"]).code(4).says(cause);
         shell.write("kv.yaml", ADAPTER);
         hosts.configure("kv.yaml", "", "");
-        hosts.schism(&["run"]).code(4).says("the clients on this machine cannot reach");
+        hosts
+            .schism(&["run"])
+            .code(4)
+            .says("the clients on this machine cannot reach");
 
         let faults = ["partition: { at: n2, clients: only }", DELAY];
         hosts.survive(&format!("{{ adapter: kv.yaml, {AT} }}"), "", &faults);
@@ -252,7 +277,10 @@ launch:
         );
         let cluster = "supervised: { restarts: true, port: 2379 }";
         hosts.configure("etcd", cluster, &script(&[DELAY]));
-        hosts.schism(&["run"]).code(2).says("cannot reach n1 at 10.77.0.1:2379");
+        hosts
+            .schism(&["run"])
+            .code(2)
+            .says("cannot reach n1 at 10.77.0.1:2379");
         let faults = [CUT_WITH_CLIENTS, "partition: { at: n1, clients: only }"];
         hosts.survive(&format!("{{ adapter: etcd, {AT} }}"), cluster, &faults);
     }
@@ -285,7 +313,10 @@ launch:
         hosts.schism(&["run"]).code(4);
         run.kill().and_then(|()| run.wait()).expect("the run ends");
         assert!(tables(&hosts.lab).contains("schism"));
-        hosts.schism(&["heal"]).code(0).says("removed its servers from n1, n2, n3");
+        hosts
+            .schism(&["heal"])
+            .code(0)
+            .says("removed its servers from n1, n2, n3");
         assert!(!tables(&hosts.lab).contains("schism"));
     }
 }

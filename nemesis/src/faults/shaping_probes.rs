@@ -228,6 +228,13 @@ pub(super) fn probes(
         let before = shaper.round_trip(&view.nodes[a].name, &view.nodes[b].name);
         RoundTrip::new(before, ways).measures(port == PINGS)
     };
+    let open = |((a, b), port): ((usize, usize), u16)| match port {
+        PINGS => (
+            (a, b),
+            shaper.port_for_pings(&view.nodes[b]).unwrap_or(PINGS),
+        ),
+        _ => ((a, b), port),
+    };
     let (mut all, mut counting) = (Vec::new(), BTreeSet::new());
     // The ports take turns on the links, so that each of both is measured.
     let ports = if wanted.ports.is_empty() {
@@ -239,7 +246,8 @@ pub(super) fn probes(
         .iter()
         .copied()
         .cycle()
-        .zip(ports.iter().copied().cycle());
+        .zip(ports.iter().copied().cycle())
+        .map(open);
     for ((a, b), port) in turns.take(struck.len().max(ports.len()).min(MOST_PROBES)) {
         for measure in measures((a, b), ways((a, b)), port) {
             let shaped = [(a, b), (b, a)]
@@ -268,11 +276,12 @@ pub(super) fn probes(
     let other_port = struck
         .first()
         .filter(|_| port != PINGS)
-        .map(|link| (*link, other));
+        .map(|link| open((*link, other)))
+        .filter(|(_, other)| !ports.contains(other));
     let other_links = spared
         .into_iter()
         .take(MOST_INSIDE)
-        .map(|link| (link, port));
+        .map(|link| open((link, port)));
     for (link, port) in other_port.into_iter().chain(other_links) {
         for measure in measures(link, like, port)
             .into_iter()

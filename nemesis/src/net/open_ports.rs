@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, net::SocketAddr};
 
-use control::{Cluster, Error, Node, Sockets, System};
+use control::{Cluster, Command, Error, Node, Sockets, System};
 
 use super::{PacketFilter, reach};
 use crate::PROBE_PORT;
@@ -23,7 +23,12 @@ impl PacketFilter {
     ) -> Vec<(String, String)> {
         let nodes = cluster.nodes();
         let found = cluster.on_each(nodes, |to, _| {
-            self.open_ports(cluster, system, caller(nodes, to), to)
+            let from = caller(nodes, to);
+            let probe = |ports: &[u16]| self.probe(from, to, ports);
+            match cluster.has_firewalls {
+                true => through_firewall(cluster, system, to, &probe),
+                false => Ok(ports(answers(cluster, to, &probe(&[self.probe_port]))?)),
+            }
         });
         let mut refused = Vec::new();
         for (to, ports) in nodes.iter().zip(found) {
@@ -50,53 +55,52 @@ impl PacketFilter {
         }
         refused
     }
+}
 
-    /// Returns the ports at which a node answers another. The best is one at which nothing listens, since calls to it disturb nobody.
-    /// Then come the ports of the server, and then those of other programs.
-    fn open_ports(
-        &self,
-        cluster: &Cluster,
-        system: &dyn System,
-        from: &Node,
-        to: &Node,
-    ) -> Result<Vec<u16>, Error> {
-        let call = |ports: &[u16]| {
-            let probe = self.probe(from, to, ports);
-            let said = cluster.remote(&from.name).exec(&probe)?;
-            Ok::<_, Error>(reach::answers(&said.text()))
-        };
-        let ports = |answers: Vec<SocketAddr>| {
-            Vec::from_iter(BTreeSet::from_iter(answers.iter().map(SocketAddr::port)))
-        };
-        if !cluster.has_firewalls {
-            return call(&[self.probe_port]).map(ports);
-        }
-        let listening = || {
-            let sockets = Sockets::of(&**cluster.remote(&to.name), system).unwrap_or_default();
-            let all = sockets.listeners().map(|it| it.local);
-            let all = ports(all.filter(|it| !it.ip().is_loopback()).collect());
-            // sshd may lock out a host that calls it again and again without logging in.
-            let (ssh, others) = all
-                .into_iter()
-                .partition::<Vec<_>, _>(|it| *it == PROBE_PORT);
-            [others, ssh]
-        };
-        let choices = [vec![reach::DISCARD], of_server(system, to)].into_iter();
-        let mut unsteady = Vec::new();
-        for choice in choices.chain(std::iter::once_with(listening).flatten()) {
-            let mut steady = Vec::new();
-            for port in ports(call(&choice[..choice.len().min(MOST)])?) {
-                match call(&[port; BURST])?.len() >= BURST {
-                    true => steady.push(port),
-                    false => unsteady.push(port),
-                }
-            }
-            if !steady.is_empty() {
-                return Ok(steady);
+/// Runs a probe of a node on its [`caller`].
+fn answers(cluster: &Cluster, to: &Node, probe: &Command) -> Result<Vec<SocketAddr>, Error> {
+    let from = cluster.remote(&caller(cluster.nodes(), to).name);
+    Ok(reach::answers(&from.exec(probe)?.text()))
+}
+
+fn ports(addresses: Vec<SocketAddr>) -> Vec<u16> {
+    Vec::from_iter(BTreeSet::from_iter(addresses.iter().map(SocketAddr::port)))
+}
+
+/// Returns the ports at which a host answers another. The best is one at which nothing listens, since calls to it disturb nobody. Then
+/// come the ports of the server, and then those of other programs.
+pub(super) fn through_firewall(
+    cluster: &Cluster,
+    system: &dyn System,
+    to: &Node,
+    probe: &dyn Fn(&[u16]) -> Command,
+) -> Result<Vec<u16>, Error> {
+    let call = |ports: &[u16]| answers(cluster, to, &probe(ports));
+    let listening = || {
+        let sockets = Sockets::of(&**cluster.remote(&to.name), system).unwrap_or_default();
+        let all = sockets.listeners().map(|it| it.local);
+        let all = ports(all.filter(|it| !it.ip().is_loopback()).collect());
+        // sshd may lock out a host that calls it again and again without logging in.
+        let (ssh, others) = all
+            .into_iter()
+            .partition::<Vec<_>, _>(|it| *it == PROBE_PORT);
+        [others, ssh]
+    };
+    let choices = [vec![reach::DISCARD], of_server(system, to)].into_iter();
+    let mut unsteady = Vec::new();
+    for choice in choices.chain(std::iter::once_with(listening).flatten()) {
+        let mut steady = Vec::new();
+        for port in ports(call(&choice[..choice.len().min(MOST)])?) {
+            match call(&[port; BURST])?.len() >= BURST {
+                true => steady.push(port),
+                false => unsteady.push(port),
             }
         }
-        Ok(unsteady)
+        if !steady.is_empty() {
+            return Ok(steady);
+        }
     }
+    Ok(unsteady)
 }
 
 /// Returns the node that calls this one: the nearest before it that is on another host, if there is one.

@@ -7,19 +7,20 @@ use std::{
     time::Duration,
 };
 
-use control::{Cluster, Command};
+use control::{Cluster, Command, Node, System};
 
 use super::{Method, Shaper};
 use crate::{
     DISCARD,
     faults::hosts,
-    net::{Addresses, Containers, NoFilter, detect::unusable},
+    net::{Addresses, Containers, NoFilter, detect::unusable, open_ports, reach},
 };
 
 /// Finds out which tools for shaping packets the nodes support, and measures the round-trip times. `helper` maps the name of
 /// each node to the path of the schism binary on that node.
 pub(crate) fn detect(
     cluster: &Cluster,
+    system: &dyn System,
     helper: &BTreeMap<String, String>,
 ) -> Result<Shaper, Vec<NoFilter>> {
     let addresses = Addresses::resolve(cluster);
@@ -34,7 +35,13 @@ pub(crate) fn detect(
     let found = means(cluster, all)?;
     let mut shaper = Shaper::new(found.means, found.delayer, addresses, BTreeMap::new());
     shaper.containers = containers;
-    shaper.round_trips = round_trips(cluster, helper, &shaper)?;
+    shaper.round_trips = match round_trips(cluster, helper, &shaper) {
+        Err(refused) if cluster.has_firewalls => {
+            shaper.in_place_of_pings = open_ports(cluster, system, &shaper).ok_or(refused)?;
+            round_trips(cluster, helper, &shaper)?
+        }
+        by_pings => by_pings?,
+    };
     shaper.answers_at_other_port = answers_at_other_port(cluster, helper, &shaper);
     Ok(match found.doubles {
         true => shaper,
@@ -138,11 +145,26 @@ fn answers_at_other_port(
     answers.into_iter().all(|it| it.unwrap_or(false))
 }
 
+/// Returns a port of each node at which the others get an answer, if all have one.
+fn open_ports(
+    cluster: &Cluster,
+    system: &dyn System,
+    shaper: &Shaper,
+) -> Option<BTreeMap<String, u16>> {
+    let found = cluster.on_each(cluster.nodes(), |to, _| {
+        let (address, wait) = (shaper.address(to), reach::wait(cluster.slack()));
+        let probe = |ports: &[u16]| reach::tcp(address.as_slice(), ports, wait);
+        let ports = open_ports::through_firewall(cluster, system, to, &probe)?;
+        Ok(ports.first().map(|port| (to.name.clone(), *port)))
+    });
+    found.into_iter().map(|it| it.ok()?).collect()
+}
+
 const ROUND_TRIPS: &str = r#"
 helper=$1; shift
 for to; do printf '%s %s\n' "$to" "$("$helper" node packets measure delay "$to" 5 2000 64 1000 2>&1)"; done"#;
 
-/// Measures the round-trip times between all nodes. Fails if a ping gets no answer, because schism later needs pings to measure
+/// Measures the round-trip times between all nodes. Fails if one gets no answer, because schism later needs answers to measure
 /// the effect of each fault.
 fn round_trips(
     cluster: &Cluster,
@@ -150,7 +172,13 @@ fn round_trips(
     shaper: &Shaper,
 ) -> Result<BTreeMap<(String, String), Duration>, Vec<NoFilter>> {
     let nodes = cluster.nodes();
-    let first = |node| shaper.address(node).map(|it| it.to_string());
+    let first = |node: &Node| {
+        let address = shaper.address(node)?;
+        Some(match shaper.port_for_pings(node) {
+            Some(port) => SocketAddr::new(address, port).to_string(),
+            None => address.to_string(),
+        })
+    };
     let answers = cluster.on_each(nodes, |node, remote| {
         let others = nodes.iter().filter(|other| other.name != node.name);
         let to = others.filter_map(first);

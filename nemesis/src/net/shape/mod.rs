@@ -54,6 +54,8 @@ pub struct Shaper {
     round_trips: BTreeMap<(String, String), Duration>,
     /// Whether the nodes answer each other at [`DISCARD`].
     answers_at_other_port: bool,
+    /// The port of each node at which handshakes measure its links, if a firewall keeps pings back.
+    in_place_of_pings: BTreeMap<String, u16>,
 }
 
 /// Some packets of a node.
@@ -144,6 +146,7 @@ impl Shaper {
             containers: Containers::default(),
             round_trips,
             answers_at_other_port: false,
+            in_place_of_pings: BTreeMap::new(),
         }
     }
 
@@ -192,6 +195,11 @@ impl Shaper {
     /// Returns a port at which the nodes answer each other, and which is not among these.
     pub(crate) fn port_besides(&self, ports: &[u16]) -> Option<u16> {
         (self.answers_at_other_port && !ports.contains(&DISCARD)).then_some(DISCARD)
+    }
+
+    /// Returns the port at which handshakes with a node take the place of pings, if they must.
+    pub(crate) fn port_for_pings(&self, node: &Node) -> Option<u16> {
+        self.in_place_of_pings.get(&node.name).copied()
     }
 
     /// Returns all addresses of a node.
