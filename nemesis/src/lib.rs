@@ -48,9 +48,9 @@ pub use disks::{Disks, Filesystem, MountOptions};
 pub use environments::Environments;
 pub use excuses::{Allowance, Lasts};
 pub use faults::{
-    ClockMeans, Corrupt, Cpu, CrashLoop, Descriptors, Disk, Fill, Freeze, How, Kill, LoseUnsynced,
-    Maintenance, Membership, Memory, MoveLeader, Packets, Partition, Pause, Power, ReadOnly,
-    RollingRestart, Survive, Terminate, Upgrade, Wan, Wrong, WrongClock,
+    ClientLink, Clients, ClockMeans, Corrupt, Cpu, CrashLoop, Descriptors, Disk, Fill, Freeze, How,
+    Kill, LoseUnsynced, Maintenance, Membership, Memory, MoveLeader, Packets, Partition, Pause,
+    Ports, Power, ReadOnly, RollingRestart, Survive, Terminate, Upgrade, Wan, Wrong, WrongClock,
 };
 pub use history::fault::Trouble;
 pub use inject::{
@@ -59,7 +59,10 @@ pub use inject::{
 };
 pub use kinds::{FaultSpec, Kind};
 pub use moment::Cue;
-pub use net::{Addresses, BadRate, Fence, Filter, Method, NoFilter, PacketFilter, Shaper, detect};
+pub use net::{
+    Addresses, BadRate, Fence, Filter, HostNetwork, Method, NoFilter, PacketFilter, Shaper, detect,
+    reach::{DISCARD, reached},
+};
 pub use op::{Awaited, Conditions, Nemesis, NemesisOp, NemesisResult, Trigger, TriggeredFault};
 pub use overlap::ExclusiveResource;
 pub use plan::{

@@ -19,6 +19,10 @@ pub struct Cluster {
     /// The addresses from which our clients reach the nodes. A partition between nodes and clients applies to these
     /// addresses. The list is empty if the addresses are not known.
     pub control_addresses: Vec<String>,
+    /// Whether the nodes are the user's hosts, whose firewalls may close any port.
+    pub has_firewalls: bool,
+    /// The hosts and ports that clients call in place of the nodes' own, such as forwarded ports, by the name of the node.
+    pub forwarded: BTreeMap<String, (String, u16)>,
     /// Addresses of the nodes that only the user knows, by the name of the node.
     further_addresses: BTreeMap<String, Vec<IpAddr>>,
     boot: Duration,
@@ -38,6 +42,8 @@ impl Cluster {
             nodes,
             remotes,
             control_addresses,
+            has_firewalls: false,
+            forwarded: BTreeMap::new(),
             further_addresses: BTreeMap::new(),
             boot: Duration::from_secs(120),
         }
@@ -77,6 +83,18 @@ impl Cluster {
         &self.nodes[..self
             .nodes
             .partition_point(|it| self.layout.serves_clients(&it.name))]
+    }
+
+    /// Returns the [`members`](Self::members), each with the address that clients call.
+    pub fn called(&self) -> Vec<Node> {
+        let called = |it: &Node| Node::new(&it.name, self.called_at(it, 0).0);
+        self.members().iter().map(called).collect()
+    }
+
+    /// Returns the host and the port that clients call to reach a server with this port.
+    pub fn called_at(&self, node: &Node, port: u16) -> (String, u16) {
+        let forwarded = self.forwarded.get(&node.name).cloned();
+        forwarded.unwrap_or_else(|| (node.address.clone(), port))
     }
 
     /// Returns the roles and groups of the nodes.
@@ -172,6 +190,11 @@ pub trait System: Send + Sync {
     fn stop(&self, cluster: &Cluster) -> Result<(), Error>;
     /// Returns the port at which a node serves clients.
     fn client_port(&self, node: &Node) -> u16;
+    /// Returns the port that clients call. It differs from [`client_port`](Self::client_port) if it is forwarded to the node.
+    #[doc(hidden)]
+    fn called_port(&self, node: &Node) -> u16 {
+        self.client_port(node)
+    }
     /// Returns the capability to kill and start the processes of the system, if the system has it.
     fn processes(&self) -> Option<&dyn Processes> {
         None
@@ -549,6 +572,10 @@ pub trait Net: Send + Sync {
     /// Returns a command that checks whether `node` reaches `to`. The command runs on `node`, sends something that `to` must
     /// answer, and exits with zero only if the answer comes within a second.
     fn reaches(&self, node: &Node, to: &Node) -> Command;
+    /// Returns a command like [`reaches`](Self::reaches) that uses none of these ports. Returns `None` if no other is known to be open.
+    fn reaches_beside(&self, node: &Node, to: &Node, _ports: &[u16]) -> Option<Command> {
+        Some(self.reaches(node, to))
+    }
     /// Returns a command that checks whether `node` reaches `to` at a TCP port. A refused connection counts as an answer.
     /// In other respects, the command works like [`reaches`](Self::reaches). Returns `None` if the links have no ports.
     fn reaches_port(&self, _node: &Node, _to: &Node, _port: u16) -> Option<Command> {

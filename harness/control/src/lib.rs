@@ -18,6 +18,8 @@ mod layout;
 mod local;
 mod mark;
 mod memory_file;
+#[doc(hidden)]
+pub mod meter;
 mod node;
 mod parcel;
 mod quote;

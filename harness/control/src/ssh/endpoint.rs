@@ -145,6 +145,10 @@ impl Endpoint {
         let proxy = self.openssh.as_ref().and_then(|it| it.proxy.clone());
         proxy.unwrap_or_else(|| self.address())
     }
+    /// Gives the node another address, which SSH does not use.
+    pub fn set_node_address(&mut self, address: String) {
+        self.node.address = address;
+    }
     /// Returns the host and the port as people write them: `host:port`.
     pub(super) fn address(&self) -> String {
         match self.host.contains(':') {
