@@ -239,7 +239,7 @@ impl Asked for Action {
     fn probe_command(&self) -> Command {
         match &self.probe.ask {
             schism_nemesis::Ask::On { command, .. } => command.clone(),
-            schism_nemesis::Ask::Connect { .. } | Ask::Measure { .. } => {
+            schism_nemesis::Ask::Connect { .. } | schism_nemesis::Ask::Measure { .. } => {
                 panic!("a clock probe must be a node command")
             }
         }
