@@ -30,6 +30,8 @@ pub enum Sort {
     Fault,
     /// Something that a hunt as a whole must reach, such as a change of leader.
     Goal,
+    /// Something that the server lacks, and that is left out: a function of a workload such as `cas`, or a command such as `INFO`.
+    Feature,
 }
 
 /// What has become of an entry. Of two reports about it, the later variant counts.
@@ -75,7 +77,7 @@ impl Entry {
             Sort::Check => "check ",
             Sort::Step => "step ",
             Sort::Fault => "fault ",
-            Sort::Goal => "",
+            Sort::Goal | Sort::Feature => "",
         };
         format!("{sort}{}", self.name)
     }

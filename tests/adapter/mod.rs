@@ -4,6 +4,7 @@
 
 mod couchbase;
 mod health;
+mod https;
 mod lab;
 mod library;
 mod lies;

@@ -1,4 +1,4 @@
-"""Keeps sets and lists behind Redis's protocol, with errors of its own: stranger.py HABIT HOST PORT...
+"""Keeps sets, lists or registers behind Redis's protocol, with errors of its own: stranger.py HABIT HOST PORT...
 
 All ports share the data, and the last one leads. Prints the ports.
 """
@@ -17,7 +17,20 @@ has_restarted = os.path.exists("started")
 open("started", "w").close()
 
 
+def small(name: str, key: str = "", *values: str) -> str:
+    """A clone with four commands. One that "forgets" keeps only the first value of a key."""
+    if name == "SET" and (habit != "forgets" or key not in data):
+        data[key] = list(values)
+    if name == "DEL":
+        open("deleted", "a").write(f"{key}\n")
+    if name == "GET":
+        return f"${len(data[key][0])}\r\n{data[key][0]}" if key in data else "$-1"
+    return {"SET": "+OK", "DEL": ":1", "PING": "+PONG"}.get(name, f"-ERR unknown command '{name}'")
+
+
 def run(name: str, key: str = "", *values: str) -> str:
+    if habit in ("small", "forgets"):
+        return small(name, key, *values)
     if name in ("SMEMBERS", "LRANGE"):
         if habit == "sulks" and has_restarted:
             return "-LOADING the snapshot"

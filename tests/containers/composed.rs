@@ -5,7 +5,7 @@ use crate::support::{Shell, root};
 
 /// The member needs what the set-up service has written, and what the companion's health check has stored there. It reaches the
 /// companion by a published port, and listens only at its own address. Its server leaves its parent, as PostgreSQL does under Patroni.
-/// It also says whether the companion's name resolves.
+/// It also says whether the companion's name resolves, and waits for its hooks, which run once.
 const COMPOSE: &str = r#"
 services:
   keys:
@@ -23,10 +23,15 @@ services:
     image: ./shell.tar
     ports: ["12379:2379"]
     volumes: ["keys:/keys:ro"]
+    tmpfs: [/scratch]
+    post_start:
+      - { command: "sh -c 'echo $$WORD >word; exit ${HOOK:-0}'", user: "1001", working_dir: /scratch, environment: { WORD: hooked } }
+      - { command: [sh, -ec, "read word </scratch/word; [ ! -O /scratch/word ]; echo $$word >>/hooks; : >/scratch/done"], user: root }
     networks: { default: { ipv4_address: 172.20.0.9, aliases: [store] } }
     depends_on: { keys: { condition: service_completed_successfully }, registry: { condition: service_healthy } }
     command: >-
       sh -ec 'read key </keys/key; read name </etc/hostname;
+      until [ -e /scratch/done ] || [ -e /again ]; do sleep 0.1; done; : >/again; while read hook; do echo "hook $$hook" >&2; done </hooks;
       echo "start $$key $$name $$(etcdctl --endpoints host.docker.internal:8080 get --print-value-only checked)" >/dev/stderr;
       while sleep 0.1; do now=lost; ! getent hosts registry >/dev/null || now=found;
       [ $$now = "$$was" ] || echo "name $$now" >&2; was=$$now; done &
@@ -99,6 +104,7 @@ fn services_start_in_their_order_and_clients_follow_names_and_published_ports() 
     shell.judged(&["run"]).code(0).says("3 verified");
     let log = read(&shell, "nodes/n1/schism-compose.log");
     assert_eq!(log.matches("start key db yes\n").count(), 2, "{log}");
+    assert_eq!(log.matches("hook hooked\n").count(), 2, "{log}");
     assert!(names(&shell).ends_with("found lost found"), "{log}");
     assert_eq!(std::fs::read("/etc/hosts").unwrap(), hosts);
     shell.write(".env", "KEYS=7");
@@ -106,6 +112,8 @@ fn services_start_in_their_order_and_clients_follow_names_and_published_ports() 
         .schism(&["run"])
         .code(4)
         .says("keys has ended with the status 7");
+    shell.write(".env", "HOOK=9");
+    shell.schism(&["run"]).code(4).says("hook 1 of `post_start` has ended with the status 9");
     root::assert_nothing_left(shell.path());
 }
 

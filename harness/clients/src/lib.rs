@@ -421,10 +421,20 @@ impl<'a> Preparation<'a> {
             .build()
             .map_err(|e| Failure::infrastructure(format!("cannot start threads: {e}")))?;
         let mut why = String::new();
+        let name = service.system().name();
+        let attempt = async |node: &'a Node| {
+            let unknown = service.survey(workload, node).await?;
+            Ok::<_, String>(match unknown.refusal() {
+                Some(why) => Err(Failure::usage(format!(
+                    "{name} cannot serve the workload {workload}: {why}"
+                ))),
+                None => Ok(unknown.added_to(through(node).await?)),
+            })
+        };
         let trying = async {
             for node in Iterator::cycle(nodes.iter()) {
-                match through(node).await {
-                    Ok(lacks) => return lacks,
+                match attempt(node).await {
+                    Ok(prepared) => return prepared,
                     Err(e) => why = format!("{node}: {e}"),
                 }
                 tokio::time::sleep(AGAIN).await;
@@ -443,15 +453,14 @@ impl<'a> Preparation<'a> {
                 failure = interrupted => Err(failure),
             }
         })?;
-        if prepared.is_ok() {
+        if matches!(prepared, Ok(Ok(_))) {
             runtime.block_on(await_replicas);
         }
         prepared.map_err(|_| {
-            let name = service.system().name();
             Failure::infrastructure(format!(
                 "could not prepare {name} for the workload {workload} within {within:?}: {why}"
             ))
-        })
+        })?
     }
 }
 

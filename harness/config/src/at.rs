@@ -3,6 +3,9 @@
 use std::{fmt, str::FromStr};
 
 use adapter::Address;
+use kit::{ClientCertificate, Encryption, Tls};
+
+use super::{LoginConfig, TlsChoice};
 
 /// The default port of HTTPS.
 pub(super) const HTTPS: u16 = 443;
@@ -14,6 +17,25 @@ pub struct At {
     pub address: Address,
     /// Whether the URL asks for encryption; `None` if the address is not a URL.
     pub encrypted: Option<bool>,
+}
+
+impl LoginConfig {
+    /// Returns the encryption of connections. Unless the login says otherwise, there is none if the servers `seem_plain`.
+    pub fn encryption(&self, seem_plain: bool) -> Encryption {
+        let tls = match self.tls {
+            Some(TlsChoice::Off) => Tls::Off,
+            Some(TlsChoice::Unverified) => Tls::Unverified,
+            None if seem_plain && !self.has_certificates() => Tls::Off,
+            Some(TlsChoice::On) | None => Tls::Verified {
+                ca: self.ca.clone().map(files::home),
+            },
+        };
+        let certificate = self.cert.as_ref().map(|cert| ClientCertificate {
+            cert: files::home(cert.clone()),
+            key: files::home(self.key.as_ref().unwrap_or(cert).clone()),
+        });
+        Encryption { tls, certificate }
+    }
 }
 
 impl From<Address> for At {

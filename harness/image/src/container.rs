@@ -42,6 +42,29 @@ pub struct Container {
     pub read_only: Vec<String>,
 }
 
+/// A further program in a running container, as the flags of `docker exec` would say it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Exec {
+    /// The program and its arguments.
+    pub argv: Vec<String>,
+    /// Further variables.
+    pub env: BTreeMap<String, String>,
+    /// `USER[:GROUP]`, in place of the container's.
+    pub user: Option<String>,
+    /// The working directory, in place of the container's.
+    pub directory: Option<String>,
+    /// Whether it keeps all capabilities of the node.
+    pub is_privileged: bool,
+}
+
+impl Exec {
+    /// Returns the words that run it, and their standard input, like [`Container::create_privately`].
+    pub fn privately(&self) -> (Vec<String>, String) {
+        let json = serde_json::to_string(self).expect("all keys are texts");
+        (vec![SELF.to_owned(), "exec".to_owned()], json)
+    }
+}
+
 impl Container {
     /// Returns the words that create the volumes. They run on a node, with the image's `bin` on the `PATH`.
     pub fn create(&self) -> Vec<String> {

@@ -21,7 +21,7 @@ const REMOVAL: Duration = Duration::from_secs(60);
 pub trait ExternalServers: Send + Sync + 'static {
     /// The name of the target.
     const NAME: &'static str;
-    /// Asks a server for its version. A server that answers counts as healthy.
+    /// Asks a server for its version. A server that answers counts as healthy. The version is empty if it is a clone that tells none.
     fn version(&self, node: &Node) -> impl Future<Output = Result<String, ConnectError>>;
     /// Removes all data that the run created.
     fn remove(&self, node: &Node) -> impl Future<Output = Result<(), String>>;
@@ -85,8 +85,11 @@ impl<A: ExternalServers> System for Attached<A> {
     }
 
     fn version(&self, _: &Cluster) -> Result<String, Error> {
-        self.ask()
-            .map_err(|reason| self.error("reading the version".to_owned(), reason.text))
+        let said = match self.ask() {
+            Ok(version) if version.is_empty() => Err("the server tells none".to_owned()),
+            said => said.map_err(|reason| reason.text),
+        };
+        said.map_err(|reason| self.error("reading the version".to_owned(), reason))
     }
 
     fn install(&self, _: &Cluster) -> Result<(), Error> {

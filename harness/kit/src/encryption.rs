@@ -55,89 +55,13 @@ pub struct Encryption {
 }
 
 #[cfg(feature = "tls")]
-mod with_openssl {
-    use std::pin::Pin;
-
-    use openssl::{
-        ssl::{SslConnector, SslConnectorBuilder, SslFiletype, SslMethod, SslVerifyMode},
-        x509::store::X509StoreBuilder,
-    };
-    use tokio::net::TcpStream;
-    use tokio_openssl::SslStream;
-
-    use super::{ClientCertificate, Encryption};
-    use crate::{ConnectError, Tls};
-
-    /// OpenSSL's `SSL_R_CERTIFICATE_VERIFY_FAILED`.
-    const UNTRUSTED: i32 = 134;
-
-    impl Encryption {
-        /// Returns the settings for OpenSSL, or `None` without TLS. An error names the option whose file is unfit.
-        pub fn openssl(&self) -> Result<Option<SslConnectorBuilder>, String> {
-            if self.tls == Tls::Off {
-                return Ok(None);
-            }
-            let broken = |e| format!("tls: {e}");
-            let unfit = |option: &str, file: &std::path::Path, what: &str| match std::fs::File::open(
-                file,
-            ) {
-                Err(e) => format!("{option}: cannot read {}: {e}", file.display()),
-                Ok(_) => format!(
-                    "{option}: {} does not hold {what} in PEM format",
-                    file.display()
-                ),
-            };
-            let mut tls = SslConnector::builder(SslMethod::tls_client()).map_err(broken)?;
-            match &self.tls {
-                Tls::Verified { ca: Some(ca) } => {
-                    tls.set_cert_store(X509StoreBuilder::new().map_err(broken)?.build());
-                    tls.set_ca_file(ca)
-                        .map_err(|_| unfit("ca", ca, "a certificate"))?;
-                }
-                // An OpenSSL that is linked statically does not know where this machine keeps its authorities.
-                Tls::Verified { ca: None } => {
-                    if let Some(file) = openssl_probe::probe().cert_file {
-                        let _ = tls.set_ca_file(file);
-                    }
-                }
-                Tls::Unverified | Tls::Off => tls.set_verify(SslVerifyMode::NONE),
-            }
-            if let Some(ClientCertificate { cert, key }) = &self.certificate {
-                tls.set_certificate_chain_file(cert)
-                    .map_err(|_| unfit("cert", cert, "a certificate"))?;
-                let keyed = tls
-                    .set_private_key_file(key, SslFiletype::PEM)
-                    .and_then(|()| tls.check_private_key());
-                keyed.map_err(|_| unfit("key", key, "the unencrypted key of the certificate"))?;
-            }
-            Ok(Some(tls))
-        }
-    }
-
-    /// Starts TLS on a connection to `host`, with the settings of [`Encryption::openssl`].
-    pub async fn handshake(
-        tls: &SslConnector,
-        host: &str,
-        tcp: TcpStream,
-    ) -> Result<SslStream<TcpStream>, ConnectError> {
-        let ssl = tls.configure().and_then(|settings| settings.into_ssl(host));
-        let stream = ssl.and_then(|ssl| SslStream::new(ssl, tcp));
-        let mut stream = stream.map_err(|e| ConnectError::new(true, format!("TLS: {e}")))?;
-        let Err(error) = Pin::new(&mut stream).connect().await else {
-            return Ok(stream);
-        };
-        let mut reasons = error.ssl_error().into_iter().flat_map(|e| e.errors());
-        let why = match reasons.any(|reason| reason.reason_code() == UNTRUSTED) {
-            true => format!(
-                "the server's certificate is not trusted: {}; use --set target.ca=FILE to trust its certificate authority",
-                stream.ssl().verify_result()
-            ),
-            false => format!("TLS: {error}"),
-        };
-        // Without an error of TLS itself, the connection under it was reset or closed, as by a server that restarts.
-        Err(ConnectError::new(error.ssl_error().is_some(), why))
-    }
-}
+mod with_openssl;
+#[cfg(not(feature = "tls"))]
+mod without_openssl;
 
 #[cfg(feature = "tls")]
 pub use with_openssl::handshake;
+#[cfg(feature = "tls")]
+pub(crate) use with_openssl::{Connector, is_spoken, refusal};
+#[cfg(not(feature = "tls"))]
+pub(crate) use without_openssl::{Connector, is_spoken, refusal};

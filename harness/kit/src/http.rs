@@ -1,10 +1,13 @@
 //! Sends HTTP requests to a system under test, and tells apart the ways in which a request can fail.
 
+mod channel;
+
 use std::{fmt, time::Duration};
 
 pub use reqwest::{Client, ClientBuilder, Method, RequestBuilder, StatusCode, Url, header};
 use serde::de::DeserializeOwned;
 
+pub use self::channel::Channel;
 use crate::{ErrorClass, causes};
 
 /// The class of [`Error::NoAnswer`].
@@ -98,14 +101,17 @@ pub fn client(connect: Duration) -> ClientBuilder {
 
 /// Sends a request of a [`client`], and waits for the whole answer. Returns only `NotConnected` and `NoAnswer` as errors.
 pub async fn send<Refusal>(request: RequestBuilder) -> Result<Answer, Error<Refusal>> {
-    let mut response =
-        request
-            .send()
-            .await
-            .map_err(|error| match error.is_connect() || error.is_builder() {
-                true => Error::NotConnected(causes(&error)),
-                false => Error::NoAnswer(causes(&error)),
-            })?;
+    whole(request.send().await.map_err(failed)?).await
+}
+
+fn failed<Refusal>(error: reqwest::Error) -> Error<Refusal> {
+    match error.is_connect() || error.is_builder() {
+        true => Error::NotConnected(causes(&error)),
+        false => Error::NoAnswer(causes(&error)),
+    }
+}
+
+async fn whole<Refusal>(mut response: reqwest::Response) -> Result<Answer, Error<Refusal>> {
     let (status, headers) = (response.status(), std::mem::take(response.headers_mut()));
     let text = response.text().await;
     Ok(Answer {

@@ -7,7 +7,7 @@ use control::{Node, System};
 use runner::{BoxFuture, Clients};
 use workloads::{Lacks, Workload};
 
-use crate::{Caveat, FailurePolicy, Login, WorkloadClient};
+use crate::{Caveat, FailurePolicy, Login, Unknown, WorkloadClient};
 
 /// A system with its clients.
 ///
@@ -31,7 +31,11 @@ pub struct Service {
     exported: BTreeMap<&'static str, Option<String>>,
     /// The workloads that must not run here although the system has clients for them, each with the reason.
     withheld: BTreeMap<&'static str, String>,
+    survey: Option<Box<Survey>>,
 }
+
+type Survey =
+    dyn Fn(&'static str, Node) -> BoxFuture<'static, Result<Unknown, String>> + Send + Sync;
 
 /// Opens the clients of a system that serves several workloads with one type of client. See [`Service::serves_with`].
 pub trait Connector: Clone + Send + Sync + 'static {
@@ -117,6 +121,7 @@ impl Service {
             rivals: None,
             exported: BTreeMap::new(),
             withheld: BTreeMap::new(),
+            survey: None,
         }
     }
 
@@ -211,6 +216,27 @@ impl Service {
     /// Returns the reasons that [`withholding`](Self::withholding) has given, by workload.
     pub fn withheld(&self) -> &BTreeMap<&'static str, String> {
         &self.withheld
+    }
+
+    /// Has `ask` find out which commands for a workload the server of a node does not know. It is for servers that may be clones.
+    #[must_use]
+    pub fn surveying<F>(
+        mut self,
+        ask: impl Fn(&'static str, Node) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Result<Unknown, String>> + Send + 'static,
+    {
+        self.survey = Some(Box::new(move |workload, node| Box::pin(ask(workload, node))));
+        self
+    }
+
+    /// Asks a node what [`surveying`](Self::surveying) says.
+    pub async fn survey(&self, workload: &'static str, node: &Node) -> Result<Unknown, String> {
+        match &self.survey {
+            Some(ask) => ask(workload, node.clone()).await,
+            None => Ok(Unknown::default()),
+        }
     }
 
     /// Says that each workload has its own data, so that several can run at once. The workloads in one set of `rivals` are the

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use adapter::AdapterFile;
 use exit::Failure;
-use kit::{ClientCertificate, Deployment, Servers, Service};
+use kit::{ClientCertificate, Deployment, Encryption, Servers, Service};
 use parking_lot::{Mutex, MutexGuard};
 
 use super::{RegisteredTarget, TargetKind};
@@ -41,13 +41,9 @@ fn read(path: &Path) -> Option<&'static RegisteredTarget> {
         keys.extend(Deployment::OPTIONS.iter().map(|option| option.0));
     }
     keys.extend(file.timers().map(|_| kit::Timers::OPTION.0));
-    keys.extend(
-        &super::ATTACHED[..if file.client().is_some() {
-            super::ATTACHED.len()
-        } else {
-            1
-        }],
-    );
+    let has_login = file.client().is_some();
+    let attached = super::ATTACHED.into_iter();
+    keys.extend(attached.filter(|it| has_login || !["user", "password"].contains(it)));
     let entry: &'static RegisteredTarget = Box::leak(Box::new(RegisteredTarget {
         kind: TargetKind::Adapter,
         name: &file.name,
@@ -112,6 +108,10 @@ pub(super) fn attached(
             },
         )
     });
+    let service = original.attached(&options, servers.clone(), certificate.clone())?;
+    let tls = servers.login.tls.clone();
+    let file = file.encrypting(&Encryption { tls, certificate }, Vec::new());
+    let file = file.map_err(Failure::usage)?;
     let system = adapter::Attached::named(file.clone().into(), at);
-    Ok(file.adopt(original.attached(&options, servers, certificate)?, system))
+    Ok(file.adopt(service, system))
 }

@@ -368,9 +368,12 @@ impl RegisteredTarget {
                 ..rules
             });
         }
-        self.product
-            .as_ref()
-            .map_or(Some(Attaching::PLAIN), |p| p.attaching)
+        let of_adapter = Attaching {
+            tls: true,
+            certificate: true,
+            ..Attaching::PLAIN
+        };
+        (self.product.as_ref()).map_or(Some(of_adapter), |p| p.attaching)
     }
 
     /// Creates the system with these options for servers that are already running.

@@ -10,7 +10,7 @@ use clients::{Listener, Setup};
 use config::{Config, WorkloadName};
 use exit::Failure;
 use generator::Seed;
-use kit::Service;
+use kit::{Lacks, Service};
 use output::ui::Ui;
 use reports::account::{Account, Sort, State};
 use runner::{Counters, Snapshot, StopToken};
@@ -29,7 +29,8 @@ const FAILURES: u64 = 5;
 /// What the workloads have shown.
 #[derive(Default)]
 pub struct WorkloadProbes {
-    /// Each workload is done if it is served or crashes the server, untried if it is refused, and missed if it gets no answer.
+    /// Each workload is done if it is served or crashes the server, untried if it is refused, and missed if it gets no answer. What a
+    /// served workload goes without is a [feature](Sort::Feature).
     pub workloads: Account,
     /// The crashes in words, each with its workload.
     pub crashes: BTreeMap<&'static str, String>,
@@ -73,7 +74,10 @@ pub fn probe_workloads(
         {
             ui.warn(&e.to_string());
         }
-        let (state, why) = tried?;
+        let (state, why, lacks) = tried?;
+        for (name, why) in lacks.explained() {
+            all.workloads.report(Sort::Feature, name, State::Untried, why);
+        }
         let why = reports::escape::inert(why.lines().next().unwrap_or_default(), 300);
         all.workloads.report(Sort::Workload, name, state, why);
         needs_start = monitor.look()?;
@@ -109,10 +113,13 @@ pub(super) fn served(
         if it.state == State::Done {
             served.push(it.name.clone());
         } else {
-            ui.warn(&format!(
-                "the workload {} is left out, because {system} cannot serve it: {}",
-                it.name, it.why
-            ));
+            ui.warn(&match it.sort {
+                Sort::Feature => format!("left out: {it}"),
+                _ => format!(
+                    "the workload {} is left out, because {system} cannot serve it: {}",
+                    it.name, it.why
+                ),
+            });
             others.report(it.sort, &it.name, it.state, &it.why);
         }
     }
@@ -129,7 +136,7 @@ fn try_out(
     name: &'static str,
     service: &Service,
     monitor: &NodeMonitor,
-) -> Result<(State, String), Failure> {
+) -> Result<(State, String, Lacks), Failure> {
     let subject = analysis::named(name)?;
     let (driven, settings) = subject
         .workload
@@ -179,8 +186,11 @@ fn try_out(
         Ok::<_, Failure>(clients.close().await?)
     })?;
     Ok(match prepared {
-        Err(failure) => (State::Untried, failure.message),
-        Ok(_) => judge(&counters.snapshot()),
+        Err(failure) => (State::Untried, failure.message, Lacks::default()),
+        Ok(lacks) => {
+            let (state, why) = judge(&counters.snapshot());
+            (state, why, lacks)
+        }
     })
 }
 

@@ -278,6 +278,8 @@ fn start(
         }
         Err(failure) => return Err(failure),
     };
+    super::together::name_lacks(&mut ready, ui);
+    super::account::write(&ready.dir, &ready.asked)?;
     ready.later.learn(&mut ready.cluster, &mut ready.service)?;
     super::provision::PendingFacts::tell(&ready.config, &ready.service, &mut ready.meta, ui);
     let (cluster, system) = (&ready.cluster, ready.service.system());

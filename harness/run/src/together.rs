@@ -22,6 +22,8 @@ use kit::Lacks;
 use process::bug_report;
 use reports::Window;
 use runner::{BoxFuture, Counters, CutOff, PhaseSummary, RunError, StopToken};
+use output::ui::Ui;
+use reports::account::{Sort, State};
 
 use super::{
     context::{RunContext, SLACK},
@@ -68,6 +70,17 @@ pub(super) fn prepare(ready: &PreparedRun) -> Result<(Lacks, Vec<Prepared>), Fai
         })
     });
     Ok((first, further.collect::<Result<_, Failure>>()?))
+}
+
+/// Says what the server lacks, and enters it in the account.
+pub(super) fn name_lacks(ready: &mut PreparedRun, ui: &Ui) {
+    let all = std::iter::once(&ready.lacks).chain(ready.beside.iter().map(|it| &it.lacks));
+    for (name, why) in all.flat_map(Lacks::explained) {
+        if ready.asked.get(Sort::Feature, name).is_none() {
+            ui.warn(&format!("left out: {name} ({why})"));
+            ready.asked.report(Sort::Feature, name, State::Untried, why);
+        }
+    }
 }
 
 /// Creates the clients of the further workloads, and their folders. `first` returns the setup of the first workload.

@@ -233,16 +233,27 @@ pub struct Conditions {
 
 /// Functions of a workload that a target does not have, such as `cas`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Lacks(Arc<[String]>);
+pub struct Lacks(Arc<[(String, Option<String>)]>);
 
 impl Lacks {
     /// Creates the set from the names of the missing functions.
     pub fn these<S: Into<String>>(names: impl IntoIterator<Item = S>) -> Self {
-        Self(names.into_iter().map(Into::into).collect())
+        Self(names.into_iter().map(|it| (it.into(), None)).collect())
+    }
+    /// Adds something that a user may not expect to be missing, with the reason. A run names these. It may also be a feature that
+    /// the workload does not use.
+    #[must_use]
+    pub fn and(&self, name: &str, why: impl Into<String>) -> Self {
+        let new = (name.to_owned(), Some(why.into()));
+        Self(self.0.iter().cloned().chain([new]).collect())
+    }
+    /// Returns what [`and`](Self::and) has added.
+    pub fn explained(&self) -> impl Iterator<Item = (&str, &str)> {
+        (self.0.iter()).filter_map(|(name, why)| Some((name.as_str(), why.as_deref()?)))
     }
     /// Returns whether the target has this function.
     pub fn has(&self, function: &str) -> bool {
-        !self.0.iter().any(|missing| missing == function)
+        !self.0.iter().any(|missing| missing.0 == function)
     }
 }
 

@@ -40,6 +40,8 @@ pub struct AdapterTarget {
     space: Arc<str>,
     /// The workloads that run beside the first one. Each has its own space and keys.
     beside: Arc<[&'static str]>,
+    /// The server to which the addresses lead, if they are those of a relay.
+    behind: Option<Address>,
 }
 
 /// The distance between the first keys of two workloads.
@@ -79,6 +81,7 @@ impl AdapterTarget {
             first_key: 0,
             space: unused_space().into(),
             beside: Arc::default(),
+            behind: None,
         }
     }
 
@@ -101,6 +104,14 @@ impl AdapterTarget {
     pub fn beside(self, workloads: &[&'static str]) -> Self {
         Self {
             beside: workloads.into(),
+            ..self
+        }
+    }
+
+    /// Returns the same target, whose address is that of a relay to this server.
+    pub(crate) fn relaying_to(self, server: &Address) -> Self {
+        Self {
+            behind: Some(server.clone()),
             ..self
         }
     }
@@ -158,9 +169,14 @@ impl AdapterTarget {
             } => {
                 let outcomes = Arc::clone(outcomes);
                 let what = (&**ops, workload);
+                let dialer = self.file.transport.dialer.clone();
+                let way = match self.behind.as_ref().filter(|_| dialer.is_encrypted()) {
+                    Some(server) => (server, dialer.through(&address.host, address.port)),
+                    None => (address, dialer),
+                };
                 Asks::Http(
                     HttpClient::connect(
-                        address,
+                        way,
                         what,
                         &self.space,
                         outcomes,
@@ -394,8 +410,11 @@ impl<W: Workload> WorkloadClient<W> for AdapterClient {
             Asks::Http(client) => {
                 client.prepare(&settings).await?;
                 let missing = W::FUNCTIONS.iter().filter(|f| !client.offers(f));
-                let keys = client.has_one_object.then_some("keys");
-                Ok(Lacks::these(missing.copied().chain(keys)))
+                let lacks = Lacks::these(missing.copied());
+                Ok(match client.has_one_object {
+                    true => lacks.and("keys", "a request has no {key}, so there is a single object"),
+                    false => lacks,
+                })
             }
             Asks::Stdio(client) => Ok(Lacks::these(client.prepare(settings).await?)),
         }

@@ -45,6 +45,7 @@ use crate::{
     release::{self, ReleaseSection, TinySection},
     roles::{Mistake, Roles},
     rules::OutcomesSection,
+    transport::Transport,
 };
 
 /// An adapter, as its file describes it, with one choice of its options.
@@ -68,6 +69,7 @@ pub struct AdapterFile {
     pub(crate) rules: Rules,
     /// Whether clients reach the program of a library through its node.
     pub(crate) is_on_node: bool,
+    pub(crate) transport: Transport,
     pub(crate) health: Health,
     pub(crate) operations: Operations,
     pub(crate) roles: Roles,
@@ -526,6 +528,7 @@ impl AdapterFile {
             client: said.client,
             rules: meanings.of_client,
             is_on_node: false,
+            transport: Transport::default(),
             dir,
             health: Health {
                 recovers_within: said.recovers_within.map(|time| time.0).unwrap_or_default(),

@@ -5,9 +5,10 @@ mod transaction;
 use std::{sync::Arc, time::Duration};
 
 use history::{Key, Outcome, Reason};
+use kit::{Dialer, http::{Channel, Error}};
 use reqwest::{Method, header::HeaderMap};
 use serde_json::{Value, json};
-use tokio::{net::TcpStream, time::timeout};
+use tokio::time::timeout;
 
 pub(crate) use self::transaction::Herald;
 use crate::{
@@ -19,9 +20,6 @@ use crate::{
     ops::{Body, Functions, PREPARE, Request},
 };
 
-/// The time limit for opening a connection. A node that is cut off does not even refuse connections, so without a limit,
-/// clients would keep waiting for that node.
-const CONNECT: Duration = Duration::from_secs(1);
 /// The time limit of the transaction that opens the accounts of a bank.
 const OPENING: Duration = Duration::from_secs(20);
 /// The maximum size of an answer in bytes. The value in a longer answer is not read.
@@ -32,8 +30,9 @@ const TOLD: usize = 300;
 /// A client with its own connection to one node.
 #[derive(Debug)]
 pub(crate) struct HttpClient {
-    http: reqwest::Client,
-    base: String,
+    channel: Channel,
+    /// The file's own time limit of a request.
+    timeout: Option<Duration>,
     functions: Functions,
     /// The requests of a transaction. They make the calls that have no request of their own.
     steps: Option<Functions>,
@@ -53,7 +52,7 @@ pub(crate) struct HttpClient {
 impl HttpClient {
     /// Opens a connection for this workload. `space` is the name that separates this run's data from the data of other runs.
     pub(crate) async fn connect(
-        address: &Address,
+        (address, dialer): (&Address, Dialer),
         (ops, workload): (&Ops, &str),
         space: &str,
         outcomes: Arc<Outcomes>,
@@ -64,18 +63,10 @@ impl HttpClient {
             format!("the file has no `ops` for the workload {workload}; it has `ops` for {there}")
         })?;
         // Connect now, so that a node that is down causes an error here and not at the first call.
-        let tcp = TcpStream::connect((address.host.as_str(), address.port));
-        match timeout(CONNECT, tcp).await {
-            Ok(connected) => drop(connected.map_err(|e| e.to_string())?),
-            Err(_) => return Err(format!("connection not accepted within {CONNECT:?}")),
-        }
-        let mut builder = kit::http::client(CONNECT).pool_max_idle_per_host(1);
-        if let Some(time) = own_timeout {
-            builder = builder.timeout(time);
-        }
+        dialer.reach(&address.host, address.port).await?;
         Ok(Self {
-            http: builder.build().map_err(|e| kit::causes(&e))?,
-            base: format!("http://{address}"),
+            channel: Channel::new(dialer, &address.host, address.port)?,
+            timeout: own_timeout,
             functions: functions.clone(),
             steps: ops.transaction(workload).cloned(),
             all: JsonWorkload::named(workload).map_or(&[], |it| it.functions),
@@ -243,10 +234,10 @@ impl HttpClient {
 
     async fn exchange(&self, request: &Request, places: &[(&str, Value)]) -> (String, Answer) {
         let path = request.path.url(places);
-        let mut told = format!("{} {}{path}", request.method, self.base);
+        let mut told = format!("{} {}", request.method, self.channel.url(&path));
         let mut sent = self
-            .http
-            .request(request.method.clone(), format!("{}{path}", self.base))
+            .channel
+            .request(request.method.clone(), &path)
             .headers(request.headers.clone());
         for (name, value) in &request.filled {
             sent = sent.header(name, value.text(places));
@@ -264,32 +255,36 @@ impl HttpClient {
                 sent = sent.body(body);
             }
         }
-        let answer = match sent.send().await {
-            Err(e) => lost(&e),
-            Ok(mut response) => {
-                let status = response.status().as_u16();
-                let mut bytes = Vec::new();
-                loop {
-                    match response.chunk().await {
-                        Err(e) => break lost(&e),
-                        Ok(Some(chunk)) if bytes.len() <= LIMIT => {
-                            bytes.extend_from_slice(&chunk);
-                        }
-                        Ok(_) => {
-                            let text = String::from_utf8_lossy(&bytes).into_owned();
-                            let too_long = bytes.len() > LIMIT;
-                            break Answer::Whole {
-                                status,
-                                headers: std::mem::take(response.headers_mut()),
-                                text,
-                                too_long,
-                            };
-                        }
-                    }
-                }
-            }
+        let answer = match self.timeout {
+            None => self.answer(sent).await,
+            Some(time) => timeout(time, self.answer(sent)).await.unwrap_or_else(|_| {
+                Answer::None(Symptom::Timeout, format!("no answer within {time:?}"))
+            }),
         };
         (told, answer)
+    }
+
+    async fn answer(&self, request: reqwest::RequestBuilder) -> Answer {
+        let mut response = match self.channel.send(request).await {
+            Ok(response) => response,
+            Err(Error::NotConnected(why)) => return Answer::None(Symptom::Refused, why),
+            Err(Error::NoAnswer(why)) => return Answer::None(Symptom::Reset, why),
+            Err(other) => return Answer::None(Symptom::Reset, other.to_string()),
+        };
+        let mut bytes = Vec::new();
+        loop {
+            match response.chunk().await {
+                Err(e) => return Answer::None(Symptom::Reset, kit::causes(&e)),
+                Ok(Some(chunk)) if bytes.len() <= LIMIT => bytes.extend_from_slice(&chunk),
+                Ok(_) => break,
+            }
+        }
+        Answer::Whole {
+            status: response.status().as_u16(),
+            headers: std::mem::take(response.headers_mut()),
+            text: String::from_utf8_lossy(&bytes).into_owned(),
+            too_long: bytes.len() > LIMIT,
+        }
     }
 
     fn judge(&self, request: &Request, call: &Call, answer: &Answer) -> (Outcome<Value>, String) {
@@ -379,17 +374,6 @@ impl Answer {
     }
 }
 
-fn lost(e: &reqwest::Error) -> Answer {
-    let symptom = if e.is_connect() {
-        Symptom::Refused
-    } else if e.is_timeout() {
-        Symptom::Timeout
-    } else {
-        Symptom::Reset
-    };
-    Answer::None(symptom, kit::causes(e))
-}
-
 /// The reason why an answer has no value.
 struct Unread {
     why: String,
@@ -473,8 +457,8 @@ mod tests {
         let yaml = format!("{{ read: {{ get: /, {keys} }}, write: {{ put: / }} }}");
         let ops: Ops = serde_yaml::from_str(&yaml).unwrap();
         let client = HttpClient {
-            http: reqwest::Client::new(),
-            base: String::new(),
+            channel: Channel::new(Dialer::default(), "localhost", 1).unwrap(),
+            timeout: None,
             functions: ops.of("register").unwrap().clone(),
             steps: None,
             all: &[],

@@ -202,7 +202,7 @@ impl Launched {
                     }
                 })?;
             }
-            if Instant::now() >= deadline || control::interrupt::is_due() {
+            if Instant::now() >= deadline || self.file.transport.is_refused() || control::interrupt::is_due() {
                 return Err(error);
             }
             std::thread::sleep(PAUSE);
@@ -244,7 +244,7 @@ impl Launched {
     }
 
     fn leaders_over_http(&self) -> Vec<bool> {
-        primary::over_http(self.nodes.iter().map(|node| {
+        primary::over_http(&self.file, self.nodes.iter().map(|node| {
             let (plan, (usual, asked)) = (self.plan(node), self.file.ports_of(&node.name));
             // On a shared host, both ports go up alike.
             let port = asked.wrapping_add(plan.port.wrapping_sub(usual));

@@ -44,6 +44,7 @@ mod shipment;
 pub mod stdio;
 mod system;
 mod template;
+mod transport;
 
 pub use address::Address;
 pub use call::Asked;

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use documented::{Documented, DocumentedFields};
+use kit::{Dialer, http::{Channel, Method}};
 use serde::Deserialize;
 
-use crate::{Address, jinja::Script, rules::Condition};
+use crate::{AdapterFile, Address, jinja::Script, rules::Condition};
 
 /// The time limit for a node to answer the HTTP request.
 const CLAIM: Duration = Duration::from_secs(1);
@@ -57,17 +58,24 @@ impl TryFrom<PrimarySection> for Primary {
 }
 
 /// Asks at each address whether its node leads. Those that are not asked by HTTP do not.
-pub(crate) fn over_http<'a>(all: impl Iterator<Item = (Option<&'a Asking>, Address)>) -> Vec<bool> {
-    let http = kit::http::client(CLAIM).timeout(CLAIM).build();
-    let http = http.expect("building an HTTP client without TLS cannot fail");
+pub(crate) fn over_http<'a>(
+    file: &AdapterFile,
+    all: impl Iterator<Item = (Option<&'a Asking>, Address)>,
+) -> Vec<bool> {
     let leads = async |(asking, at): (Option<&Asking>, Address)| {
-        let Some(Asking::Http { path, when, .. }) = asking else {
-            return false;
+        let Asking::Http { path, when, port } = asking? else {
+            return None;
         };
-        match http.get(format!("http://{at}{path}")).send().await {
-            Ok(answer) => when.holds_in(&answer.text().await.unwrap_or_default()),
-            Err(_) => false,
-        }
+        // The settings of a built-in client say nothing about another port, which has another protocol.
+        let dialer = match port.is_some() && file.client().is_some() {
+            true => Dialer::default(),
+            false => file.transport.dialer.clone(),
+        };
+        let channel = Channel::new(dialer, &at.host, at.port).ok()?;
+        let asked = channel.ask(channel.request(Method::GET, path));
+        let answer = tokio::time::timeout(CLAIM, asked).await.ok()?.ok()?;
+        Some(when.holds_in(&answer.text))
     };
-    kit::block_on(futures::future::join_all(all.map(leads)))
+    let claims = kit::block_on(futures::future::join_all(all.map(leads)));
+    claims.into_iter().map(|it| it == Some(true)).collect()
 }

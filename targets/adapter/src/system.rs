@@ -8,6 +8,7 @@ use std::{
 
 use control::{Cluster, Digest, Error, Excuse, Node, Replicas, System};
 use history::{Key, Outcome, RegisterCall, RegisterOp};
+use kit::ConnectError;
 
 use crate::{
     AdapterFile, AdapterTarget, Address, driver_ref::Original, health, launch::Site,
@@ -93,7 +94,17 @@ impl System for Attached {
     }
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         match &self.original {
-            Some(it) => it.0.await_healthy(cluster, within),
+            Some(it) => {
+                let (transport, at) = (&self.file.transport, &self.addresses[&self.nodes[0].name]);
+                let Err(error) = it.0.await_healthy(cluster, within) else {
+                    transport.confirm(at);
+                    return Ok(());
+                };
+                Err(match kit::block_on(transport.check(at)) {
+                    Err(why) if why.permanent => refused(&self.file, &self.nodes[0], at, why),
+                    _ => error,
+                })
+            }
             None => serving(&self.file, &self.addresses, (within, within)),
         }
     }
@@ -177,9 +188,15 @@ pub(crate) fn serving(
             let turn = turns.acquire().await;
             let asked = tokio::time::timeout(ANSWER + crate::stdio::READY, asked).await;
             drop(turn);
-            let reason = match asked.unwrap_or_else(|_| Err("no answer".to_owned())) {
-                Ok(()) => return Ok(()),
-                Err(reason) => reason,
+            let asked = asked.unwrap_or_else(|_| Err("no answer".to_owned()));
+            if asked == Ok(Sign::Answers) {
+                file.transport.confirm(at);
+            }
+            let reason = match (asked, file.transport.check(at).await) {
+                (_, Err(why)) if why.permanent => return Err(refused(file, &node, at, why)),
+                (Ok(_), Ok(())) => return Ok(()),
+                (Ok(_), Err(why)) => why.text,
+                (Err(reason), _) => reason,
             };
             if Instant::now() >= deadline || control::interrupt::is_due() {
                 return Err(Error::Io {
@@ -196,11 +213,27 @@ pub(crate) fn serving(
     each.into_iter().collect()
 }
 
+/// Returns the error for a server that does not agree with the encryption.
+fn refused(file: &AdapterFile, node: &Node, at: &Address, why: ConnectError) -> Error {
+    Error::Io {
+        node: node.name.clone(),
+        what: format!("cannot connect to {} at {at}", file.name),
+        reason: why.text,
+    }
+}
+
+/// What shows that a node serves.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Sign {
+    Answers,
+    Listens,
+}
+
 /// Checks whether a node answers. Normally, the check is a read of a
 /// register. But some adapters have no registers, or cannot read one until a later step has created the workload's tables and
 /// other objects. For these adapters, it is enough that the node accepts connections, because that later step is retried until
 /// it succeeds.
-async fn answers(target: &AdapterTarget, node: &Node, at: &Address) -> Result<(), String> {
+async fn answers(target: &AdapterTarget, node: &Node, at: &Address) -> Result<Sign, String> {
     let mut client = match target.open_for(node, REGISTER).await {
         Ok(client) => client,
         Err(why) => {
@@ -218,18 +251,18 @@ async fn answers(target: &AdapterTarget, node: &Node, at: &Address) -> Result<()
         op: RegisterOp::Read,
     };
     match client.ask(&call).await.outcome {
-        Outcome::Ok(_) => Ok(()),
+        Outcome::Ok(_) => Ok(Sign::Answers),
         // The node serves. This key may belong to someone else, so only the calls of the run can show corruption.
-        Outcome::Fail(why) if why.class() == kit::CORRUPT_VALUE => Ok(()),
+        Outcome::Fail(why) if why.class() == kit::CORRUPT_VALUE => Ok(Sign::Answers),
         Outcome::Fail(why) | Outcome::Info(why) => Err(why.to_string()),
     }
 }
 
 /// Checks whether the node accepts connections. Port 0 means that the database has no server, so the check is then skipped.
-async fn listens(at: &Address) -> Result<(), String> {
+async fn listens(at: &Address) -> Result<Sign, String> {
     if at.port != 0 {
         let connected = tokio::net::TcpStream::connect((at.host.as_str(), at.port)).await;
         connected.map_err(|e| e.to_string())?;
     }
-    Ok(())
+    Ok(Sign::Listens)
 }

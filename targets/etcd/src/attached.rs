@@ -1,6 +1,8 @@
 //! Lets schism test etcd members that it did not start. All keys of a run have the same prefix, and these keys are removed at the
 //! end of the run.
 
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
 use control::{Cluster, Digest, Error, Primaries, Replicas};
 use kit::{ConnectError, ExternalServers, Node};
 
@@ -15,6 +17,8 @@ use crate::{
 pub(crate) struct RunningServers {
     pub(crate) access: Access,
     pub(crate) nodes: Vec<Node>,
+    /// Whether a member has ever told its version. A clone need not.
+    pub(crate) has_version: AtomicBool,
 }
 
 impl ExternalServers for RunningServers {
@@ -29,7 +33,14 @@ impl ExternalServers for RunningServers {
         let read = get(&self.access.space, false);
         let read = gateway.post("kv/range", &read).await;
         read.map_err(of_probe)?;
-        gateway.version().await.map_err(of_probe)
+        match gateway.version().await {
+            Err(error) if error.is_unimplemented() && !self.has_version.load(Relaxed) => {
+                Ok(String::new())
+            }
+            said => said
+                .inspect(|_| self.has_version.store(true, Relaxed))
+                .map_err(of_probe),
+        }
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {

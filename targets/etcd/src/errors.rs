@@ -208,6 +208,18 @@ pub(crate) fn of_probe(error: GatewayError) -> ConnectError {
 }
 
 impl GatewayError {
+    /// Returns whether the server says that it has no such method. That is gRPC's code 12, or what a gateway says to an unknown path.
+    /// etcd's own errors with the code 5 are about a lease or a member.
+    pub(crate) fn is_unimplemented(&self) -> bool {
+        match self {
+            Self::Refused { code, message } => {
+                *code == 12 || matches!(code, 0 | 5) && message.eq_ignore_ascii_case("not found")
+            }
+            Self::Strange { status, .. } => matches!(status, 404 | 405 | 501),
+            _ => false,
+        }
+    }
+
     /// Returns whether the change may have happened, and the class of the error for statistics.
     pub(crate) fn classify(&self) -> (Certainty, &'static str) {
         match self {

@@ -2,28 +2,24 @@
 //! requests have one answer. The other requests are answered by a stream of messages, one per line. An error is an object with
 //! the fields `error`, `code` (the gRPC code) and `message`.
 
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use control::Password;
-use kit::{ConnectError, http};
+use kit::{ConnectError, Connection, http::{self, Channel, Method}};
 use serde::Deserialize;
 use serde_json::Value;
-use tokio::{net::TcpStream, time::timeout};
 
 pub use crate::{errors::GatewayError, stream::Messages};
-use crate::{https::Https, requests, security::Security, stream::Connection};
-
-/// The time limit for opening a connection.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+use crate::{requests, security::Security};
 
 /// A connection to one etcd member. Each client has its own connection.
 #[derive(Debug, Clone)]
 pub struct Gateway {
-    http: http::Client,
-    https: Arc<Https>,
+    channel: Arc<Channel>,
     /// The address and the port of the member.
     host: String,
     address: String,
+    port: u16,
     security: Arc<Security>,
 }
 
@@ -46,13 +42,10 @@ impl Gateway {
         port: u16,
         security: Arc<Security>,
     ) -> Result<Self, GatewayError> {
-        let http = http::client(CONNECT_TIMEOUT)
-            .pool_max_idle_per_host(1)
-            .build()
-            .map_err(|e| GatewayError::Connect(kit::causes(&e)))?;
+        let channel = Channel::new(security.dialer.clone(), address, port);
         Ok(Self {
-            http,
-            https: Arc::default(),
+            channel: Arc::new(channel.map_err(GatewayError::Connect)?),
+            port,
             host: kit::host_port(address, port),
             address: address.to_owned(),
             security,
@@ -72,7 +65,7 @@ impl Gateway {
     }
 
     async fn attempt(&self, path: &str, body: &Value) -> Result<Value, GatewayError> {
-        let mut request = self.http.post(self.url(&format!("v3/{path}"))).json(body);
+        let mut request = self.channel.request(Method::POST, &format!("/v3/{path}")).json(body);
         if let Some(token) = self.token().await.map_err(unsent)? {
             request = request.header(http::header::AUTHORIZATION, token.reveal());
         }
@@ -99,32 +92,20 @@ impl Gateway {
 
     /// Returns the member's version. Unlike its status, this needs no permission.
     pub(crate) async fn version(&self) -> Result<String, GatewayError> {
-        let answer = self.send(self.http.get(self.url("version"))).await?;
+        let answer = self.send(self.channel.request(Method::GET, "/version")).await?;
         let version = answer["etcdserver"].as_str().map(str::to_owned);
         version.ok_or_else(|| GatewayError::strange(&answer))
     }
 
-    /// Returns the member's metrics, in the text format of Prometheus. Only for members without TLS.
+    /// Returns the member's metrics, in the text format of Prometheus.
     pub(crate) async fn metrics(&self) -> Option<String> {
-        let answer = http::send::<Infallible>(self.http.get(self.url("metrics"))).await;
+        let answer = self.channel.ask(self.channel.request(Method::GET, "/metrics")).await;
         Some(answer.ok()?.text)
     }
 
     /// Opens a connection for a stream.
     pub(crate) async fn connect(&self) -> Result<Box<dyn Connection>, ConnectError> {
-        let failed = |e: std::io::Error| ConnectError::new(false, e.to_string());
-        let opening = async {
-            let tcp = TcpStream::connect(&self.host).await.map_err(failed)?;
-            tcp.set_nodelay(true).map_err(failed)?;
-            let connection: Box<dyn Connection> = match self.security.connector() {
-                Some(tls) => Box::new(kit::handshake(tls, &self.address, tcp).await?),
-                None => Box::new(tcp),
-            };
-            Ok(connection)
-        };
-        timeout(CONNECT_TIMEOUT, opening)
-            .await
-            .map_err(|late| failed(late.into()))?
+        self.security.dialer.connect(&self.address, self.port).await
     }
 
     /// Returns the token for requests, if clients log in. Logs in if there is none yet.
@@ -135,8 +116,7 @@ impl Gateway {
         };
         let answer = self
             .send(
-                self.http
-                    .post(self.url("v3/auth/authenticate"))
+                self.channel.request(Method::POST, "/v3/auth/authenticate")
                     .json(&login),
             )
             .await?;
@@ -150,16 +130,8 @@ impl Gateway {
         Ok(Some(token))
     }
 
-    fn url(&self, path: &str) -> String {
-        format!("http://{}/{path}", self.host)
-    }
-
     async fn send(&self, request: http::RequestBuilder) -> Result<Value, GatewayError> {
-        if self.security.connector().is_some() {
-            let (status, text) = self.https.send(request, self.connect()).await?;
-            return answer(status, &text);
-        }
-        let response = http::send::<Infallible>(request).await;
+        let response = self.channel.ask(request).await;
         let response = response.map_err(|error| match error {
             http::Error::NotConnected(why) => GatewayError::Connect(why),
             http::Error::NoAnswer(why) => GatewayError::Lost(why),

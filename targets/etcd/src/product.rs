@@ -125,10 +125,12 @@ impl kit::Product for Product {
         }
         let access = Access::new(at.clone(), &space, Security::new(login, certificate)?);
         let others = RunningServers {
+            has_version: false.into(),
             access: access.clone(),
             nodes: at.iter().map(|server| server.node.clone()).collect(),
         };
-        Ok(serving(Attached::new(at, others), access, options))
+        Ok(serving(Attached::new(at, others), access.clone(), options)
+            .surveying(move |workload, node| crate::survey::ask(access.clone(), workload, node)))
     }
 
     fn failings(_: &Options, _: usize) -> kit::FailurePolicy {

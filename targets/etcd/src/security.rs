@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 
 use control::Password;
-use kit::{ClientCertificate, Encryption, Login};
-use openssl::ssl::SslConnector;
+use kit::{ClientCertificate, Dialer, Encryption, Login};
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::{Value, json};
 
 /// What all clients of a run need to be let in. The default is plain text without a login.
 #[derive(Debug, Default)]
 pub(crate) struct Security {
-    tls: Option<SslConnector>,
+    pub(crate) dialer: Dialer,
     user: Option<(String, Password)>,
     /// The token that each member has issued. Clients share them, because a login is slow and needs a quorum.
     tokens: Mutex<BTreeMap<String, Password>>,
@@ -31,16 +30,11 @@ impl Security {
             }
         };
         let tls = login.tls;
-        let settings = Encryption { tls, certificate }.openssl()?;
         Ok(Self {
-            tls: settings.map(|settings| settings.build()),
+            dialer: Dialer::new(&Encryption { tls, certificate }, Vec::new())?,
             user,
             tokens: Mutex::default(),
         })
-    }
-
-    pub(crate) fn connector(&self) -> Option<&SslConnector> {
-        self.tls.as_ref()
     }
 
     /// Returns the body of `POST auth/authenticate`, or `None` if clients do not log in.

@@ -2,22 +2,17 @@
 //! messages in the chunked encoding of HTTP/1.1 (RFC 9112, section 7.1).
 
 use std::{
-    fmt::Debug,
     future::poll_fn,
     pin::Pin,
     task::{Context, Poll, ready},
 };
 
 use control::Password;
+use kit::Connection;
 use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::{errors::GatewayError, gateway::answer};
-
-/// A connection, with or without TLS.
-pub(crate) trait Connection: AsyncRead + AsyncWrite + Debug + Send + Sync + Unpin {}
-
-impl<T: AsyncRead + AsyncWrite + Debug + Send + Sync + Unpin> Connection for T {}
 
 /// An answer that arrives as a stream of messages. The client may add messages to its request meanwhile.
 #[derive(Debug)]

@@ -15,6 +15,7 @@ use tokio::task::JoinHandle;
 use tokio_postgres::{
     Client, Config, NoTls, SimpleQueryMessage,
     config::{SslMode, TargetSessionAttrs},
+    error::SqlState,
 };
 
 use crate::{
@@ -72,6 +73,17 @@ impl Connection {
             SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
             _ => None,
         }))
+    }
+
+    /// Sends a statement, and returns whether the server says that it has no such function or feature.
+    pub(crate) async fn lacks(&self, statement: &str) -> Result<bool, ConnectError> {
+        match self.client.simple_query(statement).await {
+            Ok(_) => Ok(false),
+            Err(e) => match e.code() {
+                Some(&SqlState::UNDEFINED_FUNCTION | &SqlState::FEATURE_NOT_SUPPORTED) => Ok(true),
+                _ => Err(login::of_statement(&e)),
+            },
+        }
     }
 
     /// Sends a statement that other databases with PostgreSQL's protocol may not know. Returns whether the server accepted it.

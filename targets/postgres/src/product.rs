@@ -176,6 +176,7 @@ impl kit::Product for Product {
             known.extend(caveats::standby_reads());
         }
         let others = RunningServers {
+            has_version: false.into(),
             access: Arc::clone(&access),
             space: servers.space.clone(),
             copies: Copies {
@@ -185,7 +186,9 @@ impl kit::Product for Product {
             },
         };
         let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, &options, &servers.space, known).unaware(unread))
+        let service = serving(others, Arc::clone(&access), &options, &servers.space, known);
+        let survey = move |_, node| crate::attached::survey(Arc::clone(&access), node);
+        Ok(service.surveying(survey).unaware(unread))
     }
 
     fn failings(_: &Options, nodes: usize) -> kit::FailurePolicy {

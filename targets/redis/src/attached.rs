@@ -1,15 +1,16 @@
 //! Connects a run to existing Redis servers, which schism did not start. The names of all keys of a run have the same prefix, and
 //! these keys are removed at the end of the run.
 
-use std::{sync::Arc, time::Duration};
+use std::{sync::{Arc, atomic::{AtomicBool, Ordering::Relaxed}}, time::Duration};
 
 use control::{Cluster, Error, Primaries};
 use kit::{ConnectError, Digest, ExternalServers, Node, Replicas};
-use redis::pipe;
+use redis::{aio::ConnectionLike as _, cmd, pipe};
 
 use crate::{
     connection::{Access, Guide, keys, words},
     digest,
+    errors::{is_unknown, of_connection},
     info::Info,
 };
 
@@ -24,6 +25,19 @@ pub(crate) struct RunningServers {
     pub(crate) nodes: Vec<Node>,
     /// The prefix of all keys of the run.
     pub(crate) space: String,
+    /// Whether a server has ever answered `INFO`. A clone need not.
+    pub(crate) has_info: AtomicBool,
+}
+
+impl RunningServers {
+    /// Checks the health of a server without `INFO`.
+    async fn answers(&self, node: &Node) -> Result<(), ConnectError> {
+        let mut server = self.access.own(node).await?;
+        match cmd("PING").exec_async(&mut server).await {
+            Err(error) if !is_unknown(&error) => Err(of_connection(error)),
+            _ => Ok(()),
+        }
+    }
 }
 
 impl ExternalServers for RunningServers {
@@ -31,7 +45,14 @@ impl ExternalServers for RunningServers {
 
     async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         let mut connection = self.access.own(node).await?;
-        let said = Info::by(&mut connection, &["INFO", "server"]).await?;
+        self.access.written.begin();
+        let said = match cmd("INFO").arg("server").query_async(&mut connection).await {
+            Err(error) if is_unknown(&error) && !self.has_info.load(Relaxed) => {
+                return self.answers(node).await.map(|()| String::new());
+            }
+            said => Info(said.map_err(of_connection)?),
+        };
+        self.has_info.store(true, Relaxed);
         if said.has("redis_mode", "sentinel") || said.has("server_mode", "sentinel") {
             return Err(ConnectError::permanent(
                 "it is a sentinel, which has no data",
@@ -55,14 +76,28 @@ impl ExternalServers for RunningServers {
     async fn remove(&self, node: &Node) -> Result<(), String> {
         for (address, port) in self.access.all(node).await? {
             let mut connection = self.access.open(&address, port).await?;
-            let names = Vec::from_iter(keys(&mut connection, &self.space).await?);
+            let names = match keys(&mut connection, &self.space).await {
+                Err(error) if is_unknown(&error) => {
+                    connection = self.access.open(&address, port).await?;
+                    self.access.written.all().ok_or_else(|| words(error))?
+                }
+                listed => listed.map_err(words)?,
+            };
+            let names = Vec::from_iter(names);
             for some in names.chunks(MANY) {
                 // In a Redis Cluster, all keys of a command must be in the same hash slot. So each key is removed by its own command.
                 let mut remove = pipe();
                 for name in some {
-                    remove.del(name).ignore();
+                    remove.del(name);
                 }
-                remove.exec_async(&mut connection).await.map_err(words)?;
+                let answers = connection.req_packed_commands(&remove, 0, some.len()).await;
+                for answer in answers.map_err(words)? {
+                    match answer.extract_error() {
+                        // The survey has said that the keys stay.
+                        Err(error) if is_unknown(&error) => return Ok(()),
+                        answer => drop(answer.map_err(words)?),
+                    }
+                }
             }
         }
         Ok(())

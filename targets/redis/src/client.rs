@@ -84,6 +84,13 @@ impl RedisClient {
         name(&self.space, kind, key)
     }
 
+    /// Remembers a key for its removal, unless it only stands for a hash slot.
+    pub(crate) fn note_written(&self, key: &str) {
+        if key.starts_with(&*self.space) {
+            self.lines.access.written.note(key);
+        }
+    }
+
     /// Runs a read-only command on the server that has `key`.
     pub(crate) async fn read<T: FromRedisValue>(
         &mut self,
@@ -119,6 +126,7 @@ impl RedisClient {
         key: &str,
         question: Question<'_>,
     ) -> Result<T, CallError> {
+        self.note_written(key);
         let answer = self.lines.ask(key, question).await;
         let answer = answer.map_err(|failure| of_change(key, failure))?;
         let wanted = self.options.wait;

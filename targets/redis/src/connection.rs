@@ -1,6 +1,6 @@
 //! Opens connections to Redis: finds the server that a client should use, and logs in to it.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use kit::{ClientCertificate, ConnectError, Encryption, Login, Node, Server};
 use openssl::ssl::SslConnector;
@@ -16,6 +16,7 @@ use crate::{
     info::Info,
     slots::{self, Place, Share},
     stored::Stored,
+    written::Written,
 };
 
 /// The time within which a server must accept a connection.
@@ -48,6 +49,7 @@ pub(crate) struct Access {
     guide: Guide,
     database: u16,
     tls: Option<SslConnector>,
+    pub(crate) written: Arc<Written>,
 }
 
 impl Guide {
@@ -70,6 +72,7 @@ impl Access {
             guide,
             database: 0,
             tls: None,
+            written: Arc::default(),
         }
     }
 
@@ -194,6 +197,8 @@ impl Access {
         port: u16,
     ) -> Result<MultiplexedConnection, ConnectError> {
         let mut who = RedisConnectionInfo::default().set_db(self.database.into());
+        // A clone may not survive `CLIENT SETINFO`.
+        who = who.set_skip_set_lib_name();
         if let Some(user) = &self.login.user {
             who = who.set_username(user);
         }
@@ -228,13 +233,13 @@ impl Access {
 pub(crate) async fn keys(
     server: &mut MultiplexedConnection,
     space: &str,
-) -> Result<BTreeSet<Vec<u8>>, String> {
+) -> Result<BTreeSet<Vec<u8>>, RedisError> {
     let (mut all, mut at) = (BTreeSet::new(), 0_u64);
     loop {
         let mut scan = cmd("SCAN");
         scan.arg(at).arg("MATCH").arg(format!("{space}:*"));
         let found = scan.arg("COUNT").arg(1000).query_async(server).await;
-        let (next, names): (u64, Vec<Stored>) = found.map_err(words)?;
+        let (next, names): (u64, Vec<Stored>) = found?;
         all.extend(names.into_iter().map(|name| name.0));
         at = next;
         if at == 0 {

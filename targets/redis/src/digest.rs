@@ -78,7 +78,7 @@ async fn position(server: &mut MultiplexedConnection) -> Result<(String, String)
 }
 
 async fn contents(server: &mut MultiplexedConnection, space: &str) -> Result<String, String> {
-    let mut names: BTreeSet<Vec<u8>> = keys(server, space).await?;
+    let mut names: BTreeSet<Vec<u8>> = keys(server, space).await.map_err(words)?;
     // These keys expire. A replica hides an expired key before its primary has deleted it.
     names.retain(|name| !name.ends_with(OWNER.as_bytes()) && !name.ends_with(BRIEF));
     if names.is_empty() {

@@ -180,6 +180,21 @@ impl Kind {
     }
 }
 
+/// Returns whether the server says that it has no such command. Redis says `ERR unknown command`, and its clones vary that.
+pub(crate) fn is_unknown(error: &RedisError) -> bool {
+    const WORDS: [&str; 6] = [
+        "unknown command",
+        "unsupported command",
+        "unknown or disabled command",
+        "command not supported",
+        "command not implemented",
+        "not implemented",
+    ];
+    let said = message(error).to_lowercase();
+    let said = said.trim_start_matches("err ");
+    WORDS.iter().any(|it| said.starts_with(it))
+}
+
 /// Converts an error that occurred while connecting, or while asking a server about itself.
 pub(crate) fn of_connection(error: RedisError) -> ConnectError {
     // `DENIED` comes from a server in protected mode. The driver's own kind `AuthenticationFailed` would not do, because it

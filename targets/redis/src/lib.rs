@@ -33,9 +33,11 @@ mod settings;
 mod slots;
 mod software;
 mod stored;
+mod survey;
 mod system;
 mod transactions;
 mod unique_ids;
+mod written;
 
 pub use client::RedisClient;
 pub use options::{Flush, Options, Topology};

@@ -53,7 +53,7 @@ impl Failure {
 
 /// The connections of a client, and its knowledge of which server has which keys.
 pub(crate) struct Lines {
-    access: Arc<Access>,
+    pub(crate) access: Arc<Access>,
     /// The node that tells the client which servers are primaries.
     node: Node,
     /// The ranges of hash slots, each with the primary that serves it. Empty if they must be looked up again.

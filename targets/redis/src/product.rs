@@ -175,9 +175,12 @@ impl kit::Product for Product {
             access: Arc::clone(&access),
             nodes: nodes.clone(),
             space: servers.space.clone(),
+            has_info: false.into(),
         };
         let others = Attached::new(servers.at, others);
-        let service = serving(others, access, &options, &servers.space, nodes);
+        let asked = (Arc::clone(&access), options.clone(), servers.space.clone());
+        let service = serving(others, access, &options, &servers.space, nodes)
+            .surveying(move |workload, node| crate::survey::ask(asked.clone(), workload, node));
         Ok(explained(service, &settings).unaware(unread))
     }
 

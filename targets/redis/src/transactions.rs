@@ -25,6 +25,7 @@ impl Transactions for RedisClient {
         all.atomic();
         for step in steps {
             let name = self.name(kind, &step.key);
+            self.note_written(&name);
             match step.op {
                 TxnOp::Append(value) => all.rpush(name, value),
                 TxnOp::Write(value) => all.set(name, value),

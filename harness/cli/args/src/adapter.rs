@@ -37,13 +37,19 @@ Calls share one key space: each call sees what earlier ones wrote.")]
 pub struct AdapterTestArgs {
     /// The adapter's file.
     pub file: PathBuf,
-    /// Address of a running node. Default: a node started with the file's `launch`, or localhost and the file's port.
+    /// Address or URL of a running node. Default: a node started with the file's `launch`, or localhost and the file's port.
     #[arg(long, value_name = "HOST:PORT")]
     pub at: Option<String>,
     /// Start the database on a lab of this many nodes, or on the lab with this name, and test against its first node. Needs root.
-    #[arg(long, value_name = "N|NAME", conflicts_with = "at")]
+    #[arg(long, num_args = 0..=1, default_missing_value = "3", value_name = "N|NAME", conflicts_with = "at")]
     pub lab: Option<String>,
-    /// Set an option of the adapter, as in target.reads=stale.
+    /// Test against the first member of this Compose file. Only with --lab is it also killed and paused. Repeat the flag to merge files.
+    #[arg(long, value_name = "FILE", conflicts_with = "at")]
+    pub compose: Vec<PathBuf>,
+    /// With --compose and --lab, the services that clients call. Default: schism chooses them.
+    #[arg(long, value_name = "NAME[:PORT]", value_delimiter = ',', requires = "compose")]
+    pub members: Vec<String>,
+    /// Set an option of the adapter, as in target.reads=stale, or one for TLS, as in target.ca=ca.pem.
     #[arg(long, value_name = "NAME=VALUE")]
     pub set: Vec<String>,
     /// Workload to test. Default: all that the adapter serves, one after the other.
@@ -71,10 +77,10 @@ pub struct AdapterTryArgs {
     /// Workload of the function. Default: the first workload that has this function.
     #[arg(long, value_name = "NAME")]
     pub workload: Option<String>,
-    /// Set an option of the adapter, as in target.reads=stale.
+    /// Set an option of the adapter, as in target.reads=stale, or one for TLS, as in target.ca=ca.pem.
     #[arg(long, value_name = "NAME=VALUE")]
     pub set: Vec<String>,
-    /// Address of a running node. Default: localhost and the file's port.
+    /// Address or URL of a running node. Default: localhost and the file's port.
     #[arg(long, value_name = "HOST:PORT")]
     pub at: Option<String>,
 }

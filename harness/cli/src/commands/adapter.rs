@@ -14,6 +14,7 @@ use control::{Cluster, Node, System};
 use exit::{Exit, Failure};
 use files::duration::Time;
 use history::{Key, Outcome};
+use kit::Encryption;
 use output::{terminal::Terminal, ui::Ui};
 use process::signals::Signals;
 use registry::RegisteredTarget;
@@ -46,7 +47,7 @@ pub(crate) fn adapter(command: &AdapterCommand, terminal: &Terminal) -> Result<E
     match command {
         // Servers on a lab, and the data of a built-in client, must be removed.
         AdapterCommand::Test(args)
-            if args.lab.is_some() || read_adapter(&args.file)?.client().is_some() =>
+            if args.lab.is_some() || !args.compose.is_empty() || read_adapter(&args.file)?.client().is_some() =>
         {
             let signals = Signals::preparing()?;
             let tested = test(args, terminal).map_err(Signals::explain)?;
@@ -57,33 +58,73 @@ pub(crate) fn adapter(command: &AdapterCommand, terminal: &Terminal) -> Result<E
     }
 }
 
-/// Returns the entry and the configuration of the adapter in `file`, with the options in `set`.
+/// Returns the flags of a run with these options, at this address.
+fn flags(set: &[String], at: Option<&str>) -> RunArgs {
+    let at = at.map(|it| format!("target.at={}", json!([it])));
+    RunArgs {
+        set: set.iter().cloned().chain(at).collect(),
+        ..RunArgs::default()
+    }
+}
+
+/// Returns the flags of a run on the nodes of a test.
+fn flags_of(args: &AdapterTestArgs) -> RunArgs {
+    let mut flags = flags(&args.set, args.at.as_deref());
+    if args.lab.is_none() && !args.compose.is_empty() {
+        flags.set.push("faults=none".to_owned());
+    }
+    RunArgs {
+        lab: args.lab.clone(),
+        compose: args.compose.clone(),
+        members: args.members.clone(),
+        ..flags
+    }
+}
+
+/// Returns the entry and the configuration of the adapter in `file`, with these flags.
 fn configured(
     file: &Path,
-    lab: Option<&str>,
-    set: &[String],
+    flags: &RunArgs,
 ) -> Result<(&'static RegisteredTarget, Config, Layers), Failure> {
     let (name, mut layers) = (file.display().to_string(), Layers::defaults());
     let entry = registry::find(&name).ok_or_else(|| {
         Failure::usage(format!(
-            "{name}: with --lab or --set, the file's name must end in .yaml or .yml"
+            "{name}: with --lab, --compose, --set or a URL, the file's name must end in .yaml or .yml"
         ))
     })?;
-    let flags = RunArgs {
-        lab: lab.map(str::to_owned),
-        set: set.to_vec(),
-        ..RunArgs::default()
-    };
-    layers.add_flags(&flags, Some(&name))?;
+    layers.add_flags(flags, Some(&name))?;
     layers.refuse_foreign_options(entry)?;
     Ok((entry, Config::of(&layers)?, layers))
 }
 
-/// Reads the adapter in `file`, with the options in `set`.
-fn with_options(file: &Path, set: &[String]) -> Result<Arc<AdapterFile>, Failure> {
-    match (read_adapter(file)?, set) {
-        (usual, []) => Ok(usual),
-        _ => provision::adapter_file(&configured(file, None, set)?.1),
+/// Reads the adapter in `file`, with the options in `set` and in the URL `at`. Also returns the address of that.
+fn with_options(
+    file: &Path,
+    set: &[String],
+    at: Option<&str>,
+) -> Result<(Arc<AdapterFile>, Option<Address>), Failure> {
+    let (usual, address) = (read_adapter(file)?, at.map(str::parse).transpose());
+    match address {
+        Err(why) if at.is_some_and(|it| !it.contains("://")) => {
+            Err(Failure::usage(format!("--at: {why}")))
+        }
+        Ok(address) if set.is_empty() => {
+            let plain = Arc::unwrap_or_clone(usual).encrypting(&Encryption::default(), Vec::new());
+            Ok((Arc::new(plain.map_err(Failure::usage)?), address))
+        }
+        _ => {
+            let (_, config, _) = configured(file, &flags(set, at))?;
+            let address = config.target.at.first().map(|it| it.address.clone());
+            Ok((provision::adapter_file(&config)?, address))
+        }
+    }
+}
+
+/// Returns the address of the first node.
+fn first(cluster: &Cluster, system: &dyn System) -> Address {
+    Address {
+        host: cluster.nodes()[0].address.clone(),
+        port: system.client_port(&cluster.nodes()[0]),
     }
 }
 
@@ -91,19 +132,25 @@ fn test(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     if read_adapter(&args.file)?.client().is_some() {
         return test_server(args, terminal);
     }
-    let Some(lab) = &args.lab else {
-        return check(args, with_options(&args.file, &args.set)?, None, terminal);
-    };
-    let (entry, mut config, mut layers) = configured(&args.file, Some(lab), &args.set)?;
+    if args.lab.is_none() && args.compose.is_empty() {
+        let (file, at) = with_options(&args.file, &args.set, args.at.as_deref())?;
+        return check(args, (file, at), None, terminal);
+    }
+    let (entry, mut config, mut layers) = configured(&args.file, &flags_of(args))?;
     let ui = Ui::new(terminal, Progress::None, Loudness::Usual, false);
     releases::fetch_for(&mut config, &mut layers, &ui)?;
-    let file = provision::adapter_file(&config)?;
     let nodes = provision::provision(entry, &config, &ui)?;
+    let file = nodes.adapter.clone().expect("the target is an adapter");
     let (cluster, system) = (&nodes.cluster, nodes.service.system());
+    // The containers of an engine may be the user's own, so they are only called.
+    if args.lab.is_none() {
+        system.await_healthy(cluster, conformance::HEALTHY)?;
+        return check(args, (file, Some(first(cluster, &**system))), None, terminal);
+    }
     system.install(cluster)?;
     let lookout = IdleMonitor::new(&config, &nodes.service, cluster, &ui)?;
     let checked = match start_anew(cluster, &**system) {
-        Ok(()) => check(args, file, Some((cluster, system, &lookout)), terminal),
+        Ok(()) => check(args, (file, None), Some((cluster, system, &lookout)), terminal),
         Err(error) => Err(error.into()),
     };
     control::interrupt::forbid();
@@ -142,14 +189,7 @@ fn keep_logs(cluster: &Cluster, system: &dyn System, terminal: &Terminal) {
 
 /// Tests an adapter with a built-in client. That client is trusted, so the question is which of its workloads the server serves.
 fn test_server(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Failure> {
-    let set = Vec::from_iter(
-        args.set.iter().cloned().chain(
-            args.at
-                .iter()
-                .map(|it| format!("target.at={}", json!([it]))),
-        ),
-    );
-    let (entry, mut config, mut layers) = configured(&args.file, args.lab.as_deref(), &set)?;
+    let (entry, mut config, mut layers) = configured(&args.file, &flags_of(args))?;
     if !layers.is_set("run.op_timeout") {
         config.run.op_timeout = op_timeout(args)?;
     }
@@ -203,6 +243,13 @@ fn test_server(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Fail
             fix: fix.to_owned(),
         }
     });
+    let lacking = workloads.listed().filter(|it| it.sort == Sort::Feature);
+    let checks = checks.chain(lacking.map(|it| Checked {
+        name: "left out",
+        mark: Mark::Skipped,
+        saw: it.to_string(),
+        fix: String::new(),
+    }));
     let checks = checks.chain(crashes.iter().map(|(name, how)| crashed(name, how)));
     let passed = exit == Exit::Pass;
     terminal.print(&match args.json {
@@ -229,12 +276,11 @@ fn crashed(name: &'static str, how: &str) -> Checked {
 /// Makes the checks, on `lab` if there is one.
 fn check(
     args: &AdapterTestArgs,
-    file: Arc<AdapterFile>,
+    (file, at): (Arc<AdapterFile>, Option<Address>),
     lab: Option<(&Cluster, &Arc<dyn System>, &IdleMonitor)>,
     terminal: &Terminal,
 ) -> Result<Exit, Failure> {
     let deadline = op_timeout(args)?;
-    let at = address(args.at.as_deref())?;
     let complaints = tempfile::tempdir().map_err(|e| {
         Failure::infrastructure(format!("cannot create a temporary directory: {e}"))
     })?;
@@ -243,10 +289,7 @@ fn check(
         .as_deref()
         .map(|it| workload(&file, it))
         .transpose()?;
-    let first = lab.map(|(cluster, system, _)| Address {
-        host: cluster.nodes()[0].address.clone(),
-        port: system.client_port(&cluster.nodes()[0]),
-    });
+    let first = lab.map(|(cluster, system, _)| first(cluster, &**system));
     if let Some((cluster, system, _)) = lab {
         system.await_healthy(cluster, conformance::HEALTHY)?;
     }
@@ -469,8 +512,7 @@ fn complained(dir: &Path) -> Vec<String> {
 }
 
 fn attempt(args: &AdapterTryArgs, terminal: &Terminal) -> Result<Exit, Failure> {
-    let file = with_options(&args.file, &args.set)?;
-    let at = address(args.at.as_deref())?;
+    let (file, at) = with_options(&args.file, &args.set, args.at.as_deref())?;
     if let Some(client) = file.client() {
         return Err(Failure::usage(format!(
             "{} uses schism's own client for {}, so it has no calls to try; use `schism adapter test`",
@@ -601,14 +643,6 @@ fn meant(
             all.join(", ")
         ))
     })
-}
-
-fn address(said: Option<&str>) -> Result<Option<Address>, Failure> {
-    let read = |text: &str| {
-        text.parse()
-            .map_err(|e| Failure::usage(format!("--at: {e}")))
-    };
-    said.map(read).transpose()
 }
 
 /// Parses the key and the value of a call from its arguments.

@@ -6,7 +6,7 @@ use std::{
     ffi::OsString,
     fs::File,
     io,
-    os::unix::process::CommandExt as _,
+    os::{fd::AsFd as _, unix::process::CommandExt as _},
     path::{Path, PathBuf},
     process::Command,
 };
@@ -18,7 +18,7 @@ use rustix::{
         mount_remount, unmount,
     },
     process::pivot_root,
-    thread::{self, CapabilitySet, UnshareFlags},
+    thread::{self, CapabilitySet, LinkNameSpaceType, UnshareFlags},
 };
 
 use crate::{Error, accounts::Account, failed, layers};
@@ -55,6 +55,8 @@ pub(super) struct Entry {
     pub(super) read_only: Vec<PathBuf>,
     pub(super) hostname: String,
     pub(super) account: Account,
+    /// Whether it keeps the capabilities that a container loses.
+    pub(super) is_privileged: bool,
     pub(super) directory: PathBuf,
     pub(super) env: BTreeMap<OsString, OsString>,
 }
@@ -96,11 +98,6 @@ pub(super) fn pipe_to_log() -> io::Result<Option<[File; 2]>> {
 
 impl Entry {
     pub(super) fn exec(self, argv: &[String], log: Option<[File; 2]>) -> Result<Infallible, Error> {
-        let Some((program, args)) = argv.split_first() else {
-            return Err(Error::Refused(
-                "the image has no entry point and no command".to_owned(),
-            ));
-        };
         self.separate()
             .map_err(failed("make a namespace for", &self.root))?;
         for (path, what) in &self.mounts {
@@ -119,6 +116,29 @@ impl Entry {
                 .map_err(failed("protect", path))?;
         }
         self.change_root().map_err(failed("enter", &self.root))?;
+        self.become_program(argv, log)
+    }
+
+    /// Like [`exec`](Self::exec), but with the very mounts of a running container. `process` is the folder of that in `/proc`.
+    pub(super) fn exec_beside(self, process: &Path, argv: &[String]) -> Result<Infallible, Error> {
+        let join = || {
+            let mounts = File::open(process.join("ns/mnt"))?;
+            self.separate()?;
+            thread::move_into_link_name_space(mounts.as_fd(), Some(LinkNameSpaceType::Mount))?;
+            Ok::<_, io::Error>(())
+        };
+        join().map_err(failed("enter the container of", process))?;
+        std::env::set_current_dir(&self.directory)
+            .map_err(failed("change to the folder", &self.directory))?;
+        self.become_program(argv, None)
+    }
+
+    fn become_program(&self, argv: &[String], log: Option<[File; 2]>) -> Result<Infallible, Error> {
+        let Some((program, args)) = argv.split_first() else {
+            return Err(Error::Refused(
+                "there is no entry point and no command".to_owned(),
+            ));
+        };
         self.change_user()
             .map_err(failed("change the user for", Path::new(program)))?;
         let mut command = Command::new(program);
@@ -175,7 +195,8 @@ impl Entry {
         if output()?.is_file() {
             rustix::fs::fchown(io::stdout(), Some(user), None)?;
         }
-        for capability in (CapabilitySet::all() - KEPT).iter_names().map(|it| it.1) {
+        let lost = (CapabilitySet::all() - KEPT).iter_names().map(|it| it.1);
+        for capability in lost.filter(|_| !self.is_privileged) {
             match thread::remove_capability_from_bounding_set(capability) {
                 // The kernel is older than the capability.
                 Err(rustix::io::Errno::INVAL) => {}

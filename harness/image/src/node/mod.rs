@@ -5,6 +5,7 @@
 //! create [JSON]         creates the volumes of a container; without JSON, reads it from standard input
 //! start [JSON]          also becomes its entry point; without JSON, that of the last container
 //! run PROGRAM ARG…      becomes a program of the image, with the mounts of the container if there is one
+//! exec                  reads an `Exec` from standard input, and becomes that program within the running container
 //! watch PID             withdraws the names of the container when this process ends
 //! remove                discards all that was written to the image
 //! ```
@@ -21,6 +22,7 @@ use std::{
     os::unix::fs::{MetadataExt as _, PermissionsExt as _, symlink},
     path::{Path, PathBuf},
     process::ExitCode,
+    time::{Duration, Instant},
 };
 
 use control::assertions;
@@ -29,7 +31,7 @@ use serde::{Deserialize, Serialize};
 
 use self::enter::{Entry, Mount};
 use crate::{
-    Container, Error, Image, accounts::Account, archive::parse, failed, layers, programs::Programs,
+    Container, Error, Exec, Image, accounts::Account, archive::parse, failed, layers, programs::Programs,
 };
 
 /// This program on a node of a lab, and a folder there that is no overlay itself and so can hold the upper layer of one.
@@ -62,6 +64,10 @@ const OF_NODE: [&str; 13] = [
 ];
 const PLACED: &str = "placed.json";
 const CONTAINER: &str = "container.json";
+/// The file with the process ID of the last entry point.
+const STARTED: &str = "started";
+/// The time that an entry point may need to enter its image.
+const ENTERING: Duration = Duration::from_secs(10);
 /// The exit status if the program could not be started, as with `docker run`.
 const NOT_STARTED: u8 = 125;
 
@@ -124,10 +130,15 @@ fn act(folder: &Path, verb: &str, rest: &[String]) -> Result<(), Error> {
                 .start(&container(&json.unwrap_or_default())?)
                 .map(drop)
         }
+        ("exec", []) => {
+            let json = std::io::read_to_string(std::io::stdin()).unwrap_or_default();
+            let exec = parse(json.as_bytes(), "the program")?;
+            Site::open(folder)?.exec(exec).map(drop)
+        }
         ("watch", [id]) => names::watch(id).map_err(failed("update", Path::new(crate::NAMES))),
         ("run", [_, ..]) => Site::open(folder)?.run(rest).map(drop),
         _ => Err(Error::Refused(
-            "usage: schism node image FOLDER place|create|start|run|remove …".to_owned(),
+            "usage: schism node image FOLDER place|create|start|run|exec|remove …".to_owned(),
         )),
     }
 }
@@ -284,7 +295,43 @@ impl<'a> Site<'a> {
             enter::pipe_to_log().map_err(failed("make a pipe for the log of", self.folder))?;
         // As with Docker, every user may listen at every port. A kernel before 4.11 lacks the setting.
         let _ = fs::write("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
+        let started = self.folder.join(STARTED);
+        volumes::replace(&started, &std::process::id().to_string())
+            .map_err(failed("write", &started))?;
         entry.exec(&container.argv(&self.image), log)
+    }
+
+    /// Waits until the entry point runs in the image, and returns its folder in `/proc`.
+    fn entry_point(&self) -> Result<PathBuf, Error> {
+        let id = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));
+        let look = || {
+            let process = Path::new("/proc").join(fs::read_to_string(self.folder.join(STARTED)).ok()?);
+            let has_entered = id(&process.join("exe"))? != id(Path::new("/proc/self/exe"))?
+                && id(&process.join("root"))? == id(&self.root)?;
+            has_entered.then_some(process)
+        };
+        let until = Instant::now() + ENTERING;
+        while Instant::now() < until {
+            match look() {
+                Some(process) => return Ok(process),
+                None => std::thread::sleep(Duration::from_millis(20)),
+            }
+        }
+        Err(Error::Refused("the container is not running".to_owned()))
+    }
+
+    fn exec(&self, exec: Exec) -> Result<Infallible, Error> {
+        let file = self.folder.join(CONTAINER);
+        let json = fs::read(&file).map_err(failed("read", &file))?;
+        let mut container: Container = parse(&json, CONTAINER)?;
+        container.env.extend(exec.env);
+        container.directory = exec.directory.or(container.directory);
+        let user = exec.user.as_deref().or(container.user.as_deref());
+        let entry = Entry {
+            is_privileged: exec.is_privileged,
+            ..self.entry(Some(&container), user)?
+        };
+        entry.exec_beside(&self.entry_point()?, &exec.argv)
     }
 
     fn run(&self, argv: &[String]) -> Result<Infallible, Error> {
@@ -368,6 +415,7 @@ impl<'a> Site<'a> {
             mounts,
             hostname,
             account,
+            is_privileged: false,
         })
     }
 }

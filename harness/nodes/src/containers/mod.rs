@@ -195,6 +195,15 @@ pub fn places(cluster: &ClusterConfig) -> Result<Option<Vec<Place>>, Failure> {
     })
 }
 
+/// Returns the names under which the services of a Compose file on this machine are known, to each other and through their ports.
+pub fn host_names(cluster: &ClusterConfig) -> Result<Vec<String>, Failure> {
+    if cluster.compose.is_empty() || cluster.engine_host.is_some() {
+        return Ok(Vec::new());
+    }
+    let own = lab::host_names(&ComposeFiles::find(&Machine::Here, &cluster.compose)?)?;
+    Ok([own, vec!["localhost".to_owned()]].concat())
+}
+
 /// Finds the containers that a configuration names. `usual` is the port at which the system usually serves clients, and `file` is its
 /// adapter if that has roles.
 pub fn find(

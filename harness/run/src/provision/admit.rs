@@ -6,7 +6,7 @@ use files::passwords;
 use nodes::containers;
 use registry::{RegisteredTarget, TargetKind};
 
-use super::{only_here, plain_addresses, roles};
+use super::{adapter_file, only_here, roles};
 
 pub(crate) fn admit(entry: &RegisteredTarget, config: &Config) -> Result<(), Failure> {
     if let Some(name) = &config.unset {
@@ -20,7 +20,7 @@ pub(crate) fn admit(entry: &RegisteredTarget, config: &Config) -> Result<(), Fai
         }
     }
     if entry.has_own_calls() {
-        plain_addresses(config)?;
+        adapter_file(config)?;
     }
     let (at, hosts) = (config.target.at.len(), config.cluster.nodes.len());
     match (entry.kind, NodeSource::of(config)) {
@@ -37,7 +37,7 @@ pub(crate) fn admit(entry: &RegisteredTarget, config: &Config) -> Result<(), Fai
 
 /// Refuses an adapter of a server if nothing says where that runs. Whatever listens on this machine may be another, and would get no faults.
 fn no_server(config: &Config) -> Result<(), Failure> {
-    let file = super::adapter_file(config)?;
+    let file = adapter_file(config)?;
     match file.here().port {
         0 => Ok(()),
         port => Err(Failure::usage(format!(

@@ -19,7 +19,7 @@ use control::{Cluster, Command, Node, Remote, RemoteExt, System};
 use embedded::{Embedded, EmbeddedConfig, LaunchError};
 use exit::Failure;
 use files::passwords;
-use kit::{Deployment, Service};
+use kit::{Deployment, Service, Tls};
 use lab::{Lab, LabConfig, LabError};
 use nodes::{
     cluster::{access::Access, lease::Lease, namespaces::Space, needs, ownership},
@@ -51,7 +51,7 @@ pub struct Provisioned {
     /// The system, with its clients.
     pub service: Service,
     /// The adapter's file, if the system has one.
-    pub(crate) adapter: Option<Arc<AdapterFile>>,
+    pub adapter: Option<Arc<AdapterFile>>,
     /// The directory for the error output of the adapter's programs. It is set later, once the run has a directory.
     pub(crate) complaints: Complaints,
     /// The record of the data that the run stores on existing servers. It is set only for a built-in target that is already
@@ -405,7 +405,7 @@ fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
 /// Prepares the user's own database on servers that are already running. Schism only sends calls to it, and injects no faults.
 fn attached(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     let file = adapter_file(config)?;
-    let mut at = plain_addresses(config)?;
+    let mut at = Vec::from_iter(config.target.at.iter().map(|it| it.address.clone()));
     if at.is_empty() {
         at.push(file.here());
     }
@@ -440,19 +440,6 @@ fn attached(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     })
 }
 
-/// Returns the addresses in `target.at`, for an adapter.
-fn plain_addresses(config: &Config) -> Result<Vec<Address>, Failure> {
-    let said = config.target.at.iter();
-    said.map(|at| match at.encrypted {
-        Some(true) => Err(Failure::usage(format!(
-            "target.at: {at}: adapters call databases without encryption; write http://{}",
-            at.address
-        ))),
-        _ => Ok(at.address.clone()),
-    })
-    .collect()
-}
-
 /// Returns the first key of a range that no other run uses. The keys must be new, because runs leave their data behind. They are
 /// below 2^53, because many JSON parsers round larger integers.
 fn fresh_keys() -> i64 {
@@ -466,12 +453,26 @@ fn fresh_keys() -> i64 {
 
 /// Reads the adapter that the configuration names, with its options.
 pub fn adapter_file(config: &Config) -> Result<Arc<AdapterFile>, Failure> {
-    let file = filled_adapter(config)?;
+    let file = encrypted(Arc::unwrap_or_clone(filled_adapter(config)?), config)?;
     if let Means::Stdio(words) = &file.means {
         files::secrets::refuse_arguments(&words.0)
             .map_err(|why| Failure::usage(format!("{}: stdio: {why}; {INHERITED}", file.name)))?;
     }
-    Ok(file)
+    Ok(Arc::new(file))
+}
+
+/// Gives an adapter the encryption that the configuration asks for, with a key or with `https://`.
+fn encrypted(file: AdapterFile, config: &Config) -> Result<AdapterFile, Failure> {
+    let (target, name) = (&config.target, file.name.clone());
+    let is_plain = target.at.iter().all(|it| it.encrypted != Some(true));
+    let encryption = target.login.encryption(is_plain);
+    // Clients reach a container by an address, which its certificate can hardly know.
+    let aliases = match encryption.tls {
+        Tls::Verified { .. } => containers::host_names(&config.cluster)?,
+        Tls::Off | Tls::Unverified => Vec::new(),
+    };
+    file.encrypting(&encryption, aliases)
+        .map_err(|why| Failure::usage(format!("target: {name}: {why}")))
 }
 
 fn filled_adapter(config: &Config) -> Result<Arc<AdapterFile>, Failure> {

@@ -21,7 +21,7 @@ use registry::{RegisteredTarget, TargetKind};
 
 use super::{
     OURS, Provisioned, adapter_file, admit::one_each, become_root, fresh_keys, have_tools, nodes,
-    place, plain_addresses, roles, usual_port,
+    place, roles, usual_port,
 };
 
 /// Prepares a system that runs in containers. Schism does not install the system. It only sends calls to the system and injects
@@ -165,10 +165,6 @@ pub(super) fn supervised(
 ) -> Result<Provisioned, Failure> {
     config.may_strike_its_nodes()?;
     let mut at = Vec::from_iter(config.target.at.iter().map(|at| at.address.clone()));
-    if entry.has_own_calls() {
-        at = plain_addresses(config)?;
-    }
-
     let usual = usual_port(entry, config)?;
     let (access, lab) = nodes(config, ui, || Ok(()))?;
     let cluster = access.connect()?;

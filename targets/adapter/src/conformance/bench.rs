@@ -101,6 +101,7 @@ impl Bench {
         let node = Node::new("n1", &at.host);
         let addresses = [(node.name.clone(), at.clone())];
         let target = AdapterTarget::new(Arc::clone(&self.file), addresses, self.deadline)
+            .relaying_to(&self.at)
             .in_space(&self.space)
             .keys_from(self.shift)
             .complaining_into(self.complaints.clone());

@@ -173,6 +173,10 @@ fn checked(
     own: Option<Victim>,
     tell: &mut dyn FnMut(&Checked),
 ) -> Result<Vec<Checked>, String> {
+    match kit::block_on(trial.file.transport.check(&at)) {
+        Err(error) if error.permanent => return Err(format!("{at}: {error}")),
+        _ => {}
+    }
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build()

@@ -20,6 +20,10 @@ use tokio::{
 
 use crate::Address;
 
+/// The first bytes that a client of TLS sends, and the type of a record with encrypted data (RFC 8446, 5.1).
+const HANDSHAKE: [u8; 2] = [22, 3];
+const APPLICATION_DATA: u8 = 23;
+
 /// The way in which a connection ends for the adapter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum End {
@@ -177,6 +181,8 @@ async fn relay(
     // Whether this connection has lost data. If so, it is unusable, and is reset at the next change of mode.
     let mut spoiled = false;
     let mut is_heard = true;
+    // Whether a handshake of TLS is under way. It always passes, or a client that connects for each call would never lose an answer.
+    let mut is_greeting = None;
     let mut last = *mode.borrow_and_update();
     loop {
         let read = tokio::select! {
@@ -207,7 +213,12 @@ async fn relay(
             }
             return;
         };
+        if is_request && is_greeting != Some(false) {
+            let has_begun = is_greeting.unwrap_or(asked[..n].starts_with(&HANDSHAKE));
+            is_greeting = Some(has_begun && !has_data(&asked[..n]));
+        }
         let end = match now {
+            _ if is_greeting == Some(true) => None,
             Mode::LoseRequests { end } if is_request => Some(end),
             Mode::LoseAnswers { after, end } if !is_request && pieces >= after => Some(end),
             _ => None,
@@ -223,7 +234,7 @@ async fn relay(
         let passed = match is_request {
             true => node.write_all(&asked[..n]).await,
             false => {
-                pieces += 1;
+                pieces += u32::from(is_greeting != Some(true));
                 client.write_all(&said[..n]).await
             }
         };
@@ -231,6 +242,18 @@ async fn relay(
             return;
         }
     }
+}
+
+/// Returns whether these records of TLS have encrypted data. The header of a record has its type, a version and its length.
+fn has_data(mut records: &[u8]) -> bool {
+    while let [kind, _, _, high, low, rest @ ..] = records {
+        if *kind == APPLICATION_DATA {
+            return true;
+        }
+        let length = usize::from(u16::from_be_bytes([*high, *low]));
+        records = rest.get(length..).unwrap_or_default();
+    }
+    false
 }
 
 /// Prepares to end a connection to a client as `end` specifies. Returns whether the caller must drop the connection. With

@@ -18,6 +18,8 @@ pub(super) const OF_SERVICE: &[&str] = &[
     "init|privileged|read_only|stdin_open|tty=false",
     "networks.*.aliases.*",
     "networks.*.ipv4_address",
+    "post_start.*.command|environment.**",
+    "post_start.*.privileged|user|working_dir",
     "ports.*.published|target",
     "ports.*.host_ip=127.0.0.1|0.0.0.0",
     "ports.*.mode=ingress|host",

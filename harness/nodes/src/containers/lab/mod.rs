@@ -289,6 +289,12 @@ pub(super) fn places(files: &ComposeFiles) -> Result<Vec<Place>, Failure> {
         .collect())
 }
 
+/// Returns the host names of all containers of a file.
+pub(super) fn host_names(files: &ComposeFiles) -> Result<Vec<String>, Failure> {
+    let (all, _) = services(&resolved(files)?, files);
+    Ok(all.iter().flat_map(Service::host_names).collect())
+}
+
 impl Project {
     /// Reads the Compose file of a configuration. `usual` is the system's usual client port.
     pub fn read(config: &Config, usual: u16) -> Result<Self, Failure> {

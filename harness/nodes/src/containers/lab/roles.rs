@@ -167,7 +167,8 @@ pub(super) fn assign(all: &mut [Part], sought: &Sought) -> Result<(), String> {
             .iter()
             .any(|it| it.0.needs.contains(&part.service.name) || it.0.calls(part));
         let is_akin = chosen.iter().any(|it| it.1.image() == one.image())
-            && !has_word(&part.service.name, TOOLS);
+            && !has_word(&part.service.name, TOOLS)
+            && part.runs(sought.port) != Runs::Nothing;
         roles.push(match () {
             () if is_chosen(&choice, one) => (
                 Role::Member,

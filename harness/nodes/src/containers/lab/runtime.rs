@@ -1,6 +1,6 @@
 //! Makes each container of a Compose file the daemon of a node.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use adapter::Address;
 use checkers::Cause;
@@ -9,7 +9,7 @@ use control::{
     RemoteExt as _,
 };
 use exit::Failure;
-use image::{Container, Image, NAMES, NAMES_FOLLOW, SHARED};
+use image::{Container, Exec, Image, NAMES, NAMES_FOLLOW, SHARED};
 use kit::{Deployment, Release, Software};
 use parking_lot::Mutex;
 
@@ -39,6 +39,14 @@ home=$1
 shift
 while [ $# -gt 0 ]; do mkdir -p "${1%/*}"; [ -e "$2" ] || mkdir -p "$2"; cp -a "$2" "$1"; shift 2; done
 mkdir -p "$home" && find "$home" \( -type f -o -type d \) -exec sync {} +
+"#;
+/// Runs a command for at most `$1` seconds, and prints the end of its output. A process that it leaves behind holds only the file.
+const HOOK: &str = r#"
+log=/var/log/schism-compose-hook.log
+timeout -k 1 "$@" >"$log" 2>&1
+status=$?
+tail -n 5 "$log"
+exit $status
 "#;
 /// The file that exists while a node has its network. A reboot removes both.
 const WIRED: &str = "/run/schism-compose.wired";
@@ -153,7 +161,15 @@ impl Placed {
             .release
             .script(r#"exec timeout -k 1 "$@" </dev/null"#, words)
             .root();
-        command.deadline(check.timeout + std::time::Duration::from_secs(30))
+        command.deadline(check.timeout + Duration::from_secs(30))
+    }
+
+    /// Returns the command that runs a hook in the running container.
+    pub(super) fn running(&self, hook: &Exec, within: Duration) -> Command {
+        let (words, input) = hook.privately();
+        let words = [within.as_secs().to_string()].into_iter().chain(words);
+        let command = self.release.script(HOOK, words).root().stdin(input);
+        command.deadline(within + Duration::from_secs(30))
     }
 
     /// Returns the words that run a program once the node has its network.

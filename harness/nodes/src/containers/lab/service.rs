@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use image::Container;
+use image::{Container, Exec};
 use serde_json::{Value, json};
 
 use super::{
@@ -320,6 +320,18 @@ impl Service {
             patience: time("start_period", "StartPeriod", 0)
                 + time("interval", "Interval", 30) * retries,
         })
+    }
+
+    /// Returns the hooks of `post_start`, in their order.
+    pub(super) fn hooks(&self) -> Vec<Exec> {
+        let hook = |said: &Value| Exec {
+            argv: words(&said["command"]).unwrap_or_default(),
+            env: pairs(&said["environment"], &['=']),
+            user: text(&said["user"]).filter(|it| !it.is_empty()),
+            directory: text(&said["working_dir"]).filter(|it| !it.is_empty()),
+            is_privileged: text(&said["privileged"]).is_some_and(|it| it == "true"),
+        };
+        items(&self.said["post_start"]).iter().map(hook).collect()
     }
 
     /// Returns the TCP ports under `ports` or `expose`, each with the port of this machine that leads to it.

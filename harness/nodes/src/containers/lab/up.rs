@@ -23,6 +23,8 @@ const GRACE: Duration = Duration::from_secs(30);
 const BEAT: Duration = Duration::from_millis(150);
 /// The pause before a health check or a container is tried again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// The exit status of `timeout` if it has ended its command.
+const TIMED_OUT: i32 = 124;
 /// Prints `listens` if a process other than sshd does, or else `idle` if one only keeps the container alive.
 const LISTENS_SCRIPT: &str = r#"
 if grep -hs ' 0A ' /proc/net/tcp /proc/net/tcp6 | grep -qv ':0016 '; then echo listens
@@ -211,12 +213,14 @@ impl Up<'_> {
             it.patience.clamp(START_TIMEOUT, START_TIMEOUT * 4)
         });
         let (remote, until) = (self.project.remote(own), Instant::now() + patience);
+        let mut hooks_done = 0;
         loop {
             let is_late = self.listening.get().is_some();
             // The next look sees whether it has ended at once.
             remote.exec(&daemon.start())?;
+            let unhooked = self.run_hooks(own, &mut hooks_done, patience)?;
             self.seen()[at] = Seen {
-                has_started: true,
+                has_started: unhooked.is_none(),
                 ..Seen::default()
             };
             if self.stays(at, own, check.as_ref(), until)? {
@@ -224,8 +228,11 @@ impl Up<'_> {
             }
             let status = remote.run(&daemon.ending())?.text();
             let has_completed = status == "0" && role != Role::Member;
+            if let Some(error) = unhooked.filter(|_| has_completed) {
+                return Err(error);
+            }
             self.seen()[at] = Seen {
-                has_started: true,
+                has_started: hooks_done == own.part.service.hooks().len(),
                 has_completed,
                 is_done: has_completed,
                 is_settled: has_completed,
@@ -246,6 +253,33 @@ impl Up<'_> {
                 return Ok(());
             }
         }
+    }
+
+    /// Runs the hooks of `post_start` that are not `done`. If one fails because the container has ended, its error is returned as a
+    /// value, because the container may be started again.
+    fn run_hooks(
+        &self,
+        own: &Placed,
+        done: &mut usize,
+        patience: Duration,
+    ) -> Result<Option<Error>, Error> {
+        let remote = self.project.remote(own);
+        for hook in own.part.service.hooks().iter().skip(*done) {
+            let said = remote.exec(&own.running(hook, patience))?;
+            if said.success() {
+                *done += 1;
+                continue;
+            }
+            let how = match said.status {
+                TIMED_OUT => format!("has not ended within {patience:?}"),
+                status => format!("has ended with the status {status}"),
+            };
+            let why = format!("hook {} of `post_start` {how}: {}", *done + 1, said.text());
+            let error = own.error("cannot start", why.trim_end_matches([':', ' ']).to_owned());
+            let state = remote.run(&self.project.daemon(&own.node).state())?.text();
+            return if state == "gone" { Ok(Some(error)) } else { Err(error) };
+        }
+        Ok(None)
     }
 
     /// Watches a container until the cluster has formed. Returns false if it ends before that.
