@@ -9,7 +9,8 @@ use std::{
 use super::{Shell, bad, needs, support, tested, with};
 
 const FILE: &str = "etcd-v2.http.yaml";
-const TRUSTED: &str = "--set target.ca=ca.pem --set target.cert=client.pem --set target.key=client.key";
+const TRUSTED: &str =
+    "--set target.ca=ca.pem --set target.cert=client.pem --set target.key=client.key";
 
 /// An adapter without a register, so that no read shows whether the server can be called.
 const IDS: &str = "{ adapter: ids, port: 1, workload: unique-ids, ops: { generate: { post: /v2/keys/ids, value: $.node.createdIndex } } }";
@@ -65,7 +66,10 @@ fn calls_are_encrypted_and_each_mismatch_is_named_before_the_workload() {
     let shell = with_certificates();
     shell.write("ids.yaml", IDS);
     shell.write("borrowed.yaml", "{ adapter: borrowed, client: etcd }");
-    let (good, old) = (Etcd::start(&shell, "server"), Etcd::start(&shell, "expired"));
+    let (good, old) = (
+        Etcd::start(&shell, "server"),
+        Etcd::start(&shell, "expired"),
+    );
     let [at, expired] = [&good, &old].map(|it| format!("--at https://127.0.0.1:{}", it.port));
     for file in [FILE, "borrowed.yaml"] {
         let line = format!("run {file} {at} {TRUSTED} --time 1s --rate 100/s");
@@ -77,11 +81,19 @@ fn calls_are_encrypted_and_each_mismatch_is_named_before_the_workload() {
     for (file, flags, cause) in [
         (FILE, format!("{by_name} {TRUSTED}"), "hostname mismatch"),
         (FILE, at.clone(), "target.ca=FILE"),
-        (FILE, format!("{at} --set target.ca=other.pem"), "target.ca=FILE"),
+        (
+            FILE,
+            format!("{at} --set target.ca=other.pem"),
+            "target.ca=FILE",
+        ),
         (FILE, format!("{expired} {TRUSTED}"), "has expired"),
         (FILE, format!("{at} --set target.ca=ca.pem"), missing),
         (FILE, plain.clone(), "speaks TLS"),
-        ("ids.yaml", format!("{at} --set target.tls=unverified"), missing),
+        (
+            "ids.yaml",
+            format!("{at} --set target.tls=unverified"),
+            missing,
+        ),
         ("ids.yaml", plain.clone(), "speaks TLS"),
     ] {
         for command in ["run", "adapter test"] {
@@ -90,7 +102,9 @@ fn calls_are_encrypted_and_each_mismatch_is_named_before_the_workload() {
         }
     }
     let line = format!("adapter try {FILE} write key=1 value=2 {at} --set target.ca=ca.pem");
-    shell.schism(&words(&line)).says("fail: the call did not take effect");
+    shell
+        .schism(&words(&line))
+        .says("fail: the call did not take effect");
     let line = format!("run redis.yaml {at}");
     shell.schism(&words(&line)).code(2).says("cannot encrypt");
 }
@@ -131,7 +145,10 @@ mod nightly {
         );
         let line = format!("run run.yaml --lab 3 {TRUSTED}");
         shell.judged(&words(&line)).code(0).says("1 verified");
-        shell.schism(&["run", "run.yaml", "--lab", "3"]).code(4).says("speaks TLS");
+        shell
+            .schism(&["run", "run.yaml", "--lab", "3"])
+            .code(4)
+            .says("speaks TLS");
         root::assert_nothing_left(shell.path());
     }
 }

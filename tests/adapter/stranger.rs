@@ -86,12 +86,18 @@ fn a_small_clone_is_judged_by_what_it_has_and_the_rest_is_named() {
     let shell = with_adapter("");
     run_at(&shell, "small", 1, "register").code(0);
     assert_eq!(errors(&shell), [0, 0]);
-    let account: Vec<Value> = serde_json::from_str(&recorded(&shell, "account.json")).expect("JSON");
+    let account: Vec<Value> =
+        serde_json::from_str(&recorded(&shell, "account.json")).expect("JSON");
     let left_out = account.iter().filter(|it| it["sort"] == "feature");
-    assert_eq!(Vec::from_iter(left_out.map(|it| &it["name"])), ["cas", "INFO"]);
+    assert_eq!(
+        Vec::from_iter(left_out.map(|it| &it["name"])),
+        ["cas", "INFO"]
+    );
     let deleted = std::fs::read_to_string(shell.path().join("deleted")).expect("keys were deleted");
     assert!(deleted.contains(":register:"), "{deleted}");
-    run_at(&shell, "small", 1, "set-full").code(2).says("SADD, SMEMBERS");
+    run_at(&shell, "small", 1, "set-full")
+        .code(2)
+        .says("SADD, SMEMBERS");
     run_at(&shell, "forgets", 1, "register").code(1);
 }
 

@@ -113,7 +113,10 @@ fn services_start_in_their_order_and_clients_follow_names_and_published_ports() 
         .code(4)
         .says("keys has ended with the status 7");
     shell.write(".env", "HOOK=9");
-    shell.schism(&["run"]).code(4).says("hook 1 of `post_start` has ended with the status 9");
+    shell
+        .schism(&["run"])
+        .code(4)
+        .says("hook 1 of `post_start` has ended with the status 9");
     root::assert_nothing_left(shell.path());
 }
 

@@ -21,7 +21,11 @@ use std::{
 
 use oci_spec::image::{Config, ImageConfiguration};
 
-pub use self::{container::{Container, Exec}, node::node_main, source::is_path};
+pub use self::{
+    container::{Container, Exec},
+    node::node_main,
+    source::is_path,
+};
 
 /// The folder of the unpacked images. Only root may enter it, because images have setuid programs. `harness/lab/src/root.rs` must use
 /// the same path.

@@ -66,7 +66,11 @@ impl Dialer {
     }
 
     /// Opens a connection.
-    pub async fn connect(&self, host: &str, port: u16) -> Result<Box<dyn Connection>, ConnectError> {
+    pub async fn connect(
+        &self,
+        host: &str,
+        port: u16,
+    ) -> Result<Box<dyn Connection>, ConnectError> {
         let tcp = self.reach(host, port).await?;
         let Some(tls) = &self.tls else {
             return Ok(Box::new(tcp));
@@ -94,8 +98,9 @@ impl Dialer {
         // The server answers the end with its own, or with its refusal of the client. In that case, it may be gone already.
         let _ = connection.shutdown().await;
         match timeout(HANDSHAKE, connection.read_u8()).await {
-            Ok(Err(error)) => encryption::refusal(&error)
-                .map_or(Ok(()), |why| Err(ConnectError::permanent(why))),
+            Ok(Err(error)) => {
+                encryption::refusal(&error).map_or(Ok(()), |why| Err(ConnectError::permanent(why)))
+            }
             _ => Ok(()),
         }
     }

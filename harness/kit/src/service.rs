@@ -227,7 +227,9 @@ impl Service {
     where
         F: Future<Output = Result<Unknown, String>> + Send + 'static,
     {
-        self.survey = Some(Box::new(move |workload, node| Box::pin(ask(workload, node))));
+        self.survey = Some(Box::new(move |workload, node| {
+            Box::pin(ask(workload, node))
+        }));
         self
     }
 

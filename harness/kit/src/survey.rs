@@ -36,9 +36,10 @@ impl Unknown {
         let add = |lacks: Lacks, &(command, need): &(&str, Need)| match need {
             Need::Vital => lacks,
             Need::Function(f) => lacks.and(f, format!("the server does not know {command}")),
-            Need::Other(instead) => {
-                lacks.and(command, format!("the server does not know it, so {instead}"))
-            }
+            Need::Other(instead) => lacks.and(
+                command,
+                format!("the server does not know it, so {instead}"),
+            ),
         };
         self.0.iter().fold(lacks, add)
     }

@@ -76,7 +76,8 @@ pub fn probe_workloads(
         }
         let (state, why, lacks) = tried?;
         for (name, why) in lacks.explained() {
-            all.workloads.report(Sort::Feature, name, State::Untried, why);
+            all.workloads
+                .report(Sort::Feature, name, State::Untried, why);
         }
         let why = reports::escape::inert(why.lines().next().unwrap_or_default(), 300);
         all.workloads.report(Sort::Workload, name, state, why);
@@ -186,7 +187,16 @@ fn try_out(
         Ok::<_, Failure>(clients.close().await?)
     })?;
     Ok(match prepared {
-        Err(failure) => (State::Untried, failure.message, Lacks::default()),
+        Err(failure) => {
+            // The reason alone says more than the failure, which also names the workload.
+            let unknown = runtime.block_on(kit::within(LONGEST, service.survey(name, &nodes[0])));
+            let why = unknown.ok().and_then(|it| it.refusal());
+            (
+                State::Untried,
+                why.unwrap_or(failure.message),
+                Lacks::default(),
+            )
+        }
         Ok(lacks) => {
             let (state, why) = judge(&counters.snapshot());
             (state, why, lacks)

@@ -19,11 +19,13 @@ use exit::Failure;
 use futures::future::join_all;
 use history::Nanos;
 use kit::Lacks;
-use process::bug_report;
-use reports::Window;
-use runner::{BoxFuture, Counters, CutOff, PhaseSummary, RunError, StopToken};
 use output::ui::Ui;
-use reports::account::{Sort, State};
+use process::bug_report;
+use reports::{
+    Window,
+    account::{Sort, State},
+};
+use runner::{BoxFuture, Counters, CutOff, PhaseSummary, RunError, StopToken};
 
 use super::{
     context::{RunContext, SLACK},

@@ -412,7 +412,10 @@ impl<W: Workload> WorkloadClient<W> for AdapterClient {
                 let missing = W::FUNCTIONS.iter().filter(|f| !client.offers(f));
                 let lacks = Lacks::these(missing.copied());
                 Ok(match client.has_one_object {
-                    true => lacks.and("keys", "a request has no {key}, so there is a single object"),
+                    true => lacks.and(
+                        "keys",
+                        "a request has no {key}, so there is a single object",
+                    ),
                     false => lacks,
                 })
             }

@@ -104,7 +104,10 @@ impl Primaries for Contained {
             .all
             .iter()
             .filter_map(|it| Some((&it.node.name, it.primary.as_ref()?)));
-        let claims = primary::over_http(&self.file, asked.clone().map(|(_, it)| (Some(&it.0), it.1.clone())));
+        let claims = primary::over_http(
+            &self.file,
+            asked.clone().map(|(_, it)| (Some(&it.0), it.1.clone())),
+        );
         let leading = asked.zip(claims).filter(|it| it.1);
         Ok(leading
             .map(|((name, _), _)| cluster.remote(name).node().clone())

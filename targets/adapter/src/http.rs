@@ -5,7 +5,10 @@ mod transaction;
 use std::{sync::Arc, time::Duration};
 
 use history::{Key, Outcome, Reason};
-use kit::{Dialer, http::{Channel, Error}};
+use kit::{
+    Dialer,
+    http::{Channel, Error},
+};
 use reqwest::{Method, header::HeaderMap};
 use serde_json::{Value, json};
 use tokio::time::timeout;

@@ -202,7 +202,10 @@ impl Launched {
                     }
                 })?;
             }
-            if Instant::now() >= deadline || self.file.transport.is_refused() || control::interrupt::is_due() {
+            if Instant::now() >= deadline
+                || self.file.transport.is_refused()
+                || control::interrupt::is_due()
+            {
                 return Err(error);
             }
             std::thread::sleep(PAUSE);
@@ -244,18 +247,21 @@ impl Launched {
     }
 
     fn leaders_over_http(&self) -> Vec<bool> {
-        primary::over_http(&self.file, self.nodes.iter().map(|node| {
-            let (plan, (usual, asked)) = (self.plan(node), self.file.ports_of(&node.name));
-            // On a shared host, both ports go up alike.
-            let port = asked.wrapping_add(plan.port.wrapping_sub(usual));
-            (
-                plan.primary.as_ref(),
-                Address {
-                    host: node.address.clone(),
-                    port,
-                },
-            )
-        }))
+        primary::over_http(
+            &self.file,
+            self.nodes.iter().map(|node| {
+                let (plan, (usual, asked)) = (self.plan(node), self.file.ports_of(&node.name));
+                // On a shared host, both ports go up alike.
+                let port = asked.wrapping_add(plan.port.wrapping_sub(usual));
+                (
+                    plan.primary.as_ref(),
+                    Address {
+                        host: node.address.clone(),
+                        port,
+                    },
+                )
+            }),
+        )
     }
 
     /// Returns the nodes on the host of this one.

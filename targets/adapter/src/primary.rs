@@ -3,7 +3,10 @@
 use std::time::Duration;
 
 use documented::{Documented, DocumentedFields};
-use kit::{Dialer, http::{Channel, Method}};
+use kit::{
+    Dialer,
+    http::{Channel, Method},
+};
 use serde::Deserialize;
 
 use crate::{AdapterFile, Address, jinja::Script, rules::Condition};

@@ -5,7 +5,10 @@
 use std::sync::Arc;
 
 use control::Password;
-use kit::{ConnectError, Connection, http::{self, Channel, Method}};
+use kit::{
+    ConnectError, Connection,
+    http::{self, Channel, Method},
+};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -65,7 +68,10 @@ impl Gateway {
     }
 
     async fn attempt(&self, path: &str, body: &Value) -> Result<Value, GatewayError> {
-        let mut request = self.channel.request(Method::POST, &format!("/v3/{path}")).json(body);
+        let mut request = self
+            .channel
+            .request(Method::POST, &format!("/v3/{path}"))
+            .json(body);
         if let Some(token) = self.token().await.map_err(unsent)? {
             request = request.header(http::header::AUTHORIZATION, token.reveal());
         }
@@ -92,14 +98,19 @@ impl Gateway {
 
     /// Returns the member's version. Unlike its status, this needs no permission.
     pub(crate) async fn version(&self) -> Result<String, GatewayError> {
-        let answer = self.send(self.channel.request(Method::GET, "/version")).await?;
+        let answer = self
+            .send(self.channel.request(Method::GET, "/version"))
+            .await?;
         let version = answer["etcdserver"].as_str().map(str::to_owned);
         version.ok_or_else(|| GatewayError::strange(&answer))
     }
 
     /// Returns the member's metrics, in the text format of Prometheus.
     pub(crate) async fn metrics(&self) -> Option<String> {
-        let answer = self.channel.ask(self.channel.request(Method::GET, "/metrics")).await;
+        let answer = self
+            .channel
+            .ask(self.channel.request(Method::GET, "/metrics"))
+            .await;
         Some(answer.ok()?.text)
     }
 
@@ -116,7 +127,8 @@ impl Gateway {
         };
         let answer = self
             .send(
-                self.channel.request(Method::POST, "/v3/auth/authenticate")
+                self.channel
+                    .request(Method::POST, "/v3/auth/authenticate")
                     .json(&login),
             )
             .await?;

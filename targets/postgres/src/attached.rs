@@ -1,7 +1,10 @@
 //! Lets a run use existing servers, which schism does not start or manage. A server may be PostgreSQL or another database that
 //! speaks the PostgreSQL protocol. A run keeps all its data in one schema, which is removed at the end of the run.
 
-use std::sync::{Arc, atomic::{AtomicBool, Ordering::Relaxed}};
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering::Relaxed},
+};
 
 use kit::{ConnectError, ExternalServers, Need, Node, Replicas, Unknown};
 
@@ -14,7 +17,10 @@ const VERSION: &str = "SELECT version()";
 
 /// Finds out whether a clone lacks what a run can do without. The statements of a workload are tried when its tables are created.
 pub(crate) async fn survey(access: Arc<Access>, node: Node) -> Result<Unknown, String> {
-    let (connection, mut unknown) = (access.connect(&node, To::Primary).await?, Unknown::default());
+    let (connection, mut unknown) = (
+        access.connect(&node, To::Primary).await?,
+        Unknown::default(),
+    );
     if connection.lacks(VERSION).await? {
         unknown.add("version()", Need::Other("the report has no version"));
     }

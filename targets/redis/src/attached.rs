@@ -1,7 +1,13 @@
 //! Connects a run to existing Redis servers, which schism did not start. The names of all keys of a run have the same prefix, and
 //! these keys are removed at the end of the run.
 
-use std::{sync::{Arc, atomic::{AtomicBool, Ordering::Relaxed}}, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+    time::Duration,
+};
 
 use control::{Cluster, Error, Primaries};
 use kit::{ConnectError, Digest, ExternalServers, Node, Replicas};

@@ -53,7 +53,11 @@ pub(crate) async fn ask(
     node: Node,
 ) -> Result<Unknown, String> {
     access.written.begin();
-    let mut all = Vec::from_iter(vital(workload, &options).iter().map(|it| (*it, Need::Vital)));
+    let mut all = Vec::from_iter(
+        vital(workload, &options)
+            .iter()
+            .map(|it| (*it, Need::Vital)),
+    );
     all.extend((options.wait > 0).then_some((&["WAIT", "0", "1"] as Sample, Need::Vital)));
     all.extend((workload == Registers::NAME).then_some((EVAL, Need::Function("cas"))));
     all.extend([
@@ -67,14 +71,18 @@ pub(crate) async fn ask(
     for (sample, need) in all {
         let (name, key) = (sample[0], format!("{space}:survey:{}", sample[0]));
         access.written.note(&key);
-        let arguments = sample[1..].iter().map(|it| if *it == KEY { &*key } else { *it });
+        let arguments = sample[1..]
+            .iter()
+            .map(|it| if *it == KEY { &*key } else { *it });
         let mut command = cmd(name);
         command.arg(Vec::from_iter(arguments));
         // A clone may end the connection after an error, and `MULTI` changes it.
         let mut server = access.own(&node).await?;
         match command.query_async::<Value>(&mut server).await {
             Err(error) if is_unknown(&error) => unknown.add(name, need),
-            Err(error) if error.code().is_none() => return Err(format!("{name}: {}", words(error))),
+            Err(error) if error.code().is_none() => {
+                return Err(format!("{name}: {}", words(error)));
+            }
             _ => {}
         }
     }

@@ -47,7 +47,12 @@ pub struct AdapterTestArgs {
     #[arg(long, value_name = "FILE", conflicts_with = "at")]
     pub compose: Vec<PathBuf>,
     /// With --compose and --lab, the services that clients call. Default: schism chooses them.
-    #[arg(long, value_name = "NAME[:PORT]", value_delimiter = ',', requires = "compose")]
+    #[arg(
+        long,
+        value_name = "NAME[:PORT]",
+        value_delimiter = ',',
+        requires = "compose"
+    )]
     pub members: Vec<String>,
     /// Set an option of the adapter, as in target.reads=stale, or one for TLS, as in target.ca=ca.pem.
     #[arg(long, value_name = "NAME=VALUE")]

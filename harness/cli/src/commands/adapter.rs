@@ -47,7 +47,9 @@ pub(crate) fn adapter(command: &AdapterCommand, terminal: &Terminal) -> Result<E
     match command {
         // Servers on a lab, and the data of a built-in client, must be removed.
         AdapterCommand::Test(args)
-            if args.lab.is_some() || !args.compose.is_empty() || read_adapter(&args.file)?.client().is_some() =>
+            if args.lab.is_some()
+                || !args.compose.is_empty()
+                || read_adapter(&args.file)?.client().is_some() =>
         {
             let signals = Signals::preparing()?;
             let tested = test(args, terminal).map_err(Signals::explain)?;
@@ -145,12 +147,22 @@ fn test(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     // The containers of an engine may be the user's own, so they are only called.
     if args.lab.is_none() {
         system.await_healthy(cluster, conformance::HEALTHY)?;
-        return check(args, (file, Some(first(cluster, &**system))), None, terminal);
+        return check(
+            args,
+            (file, Some(first(cluster, &**system))),
+            None,
+            terminal,
+        );
     }
     system.install(cluster)?;
     let lookout = IdleMonitor::new(&config, &nodes.service, cluster, &ui)?;
     let checked = match start_anew(cluster, &**system) {
-        Ok(()) => check(args, (file, None), Some((cluster, system, &lookout)), terminal),
+        Ok(()) => check(
+            args,
+            (file, None),
+            Some((cluster, system, &lookout)),
+            terminal,
+        ),
         Err(error) => Err(error.into()),
     };
     control::interrupt::forbid();

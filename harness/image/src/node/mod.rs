@@ -31,7 +31,8 @@ use serde::{Deserialize, Serialize};
 
 use self::enter::{Entry, Mount};
 use crate::{
-    Container, Error, Exec, Image, accounts::Account, archive::parse, failed, layers, programs::Programs,
+    Container, Error, Exec, Image, accounts::Account, archive::parse, failed, layers,
+    programs::Programs,
 };
 
 /// This program on a node of a lab, and a folder there that is no overlay itself and so can hold the upper layer of one.
@@ -305,7 +306,8 @@ impl<'a> Site<'a> {
     fn entry_point(&self) -> Result<PathBuf, Error> {
         let id = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));
         let look = || {
-            let process = Path::new("/proc").join(fs::read_to_string(self.folder.join(STARTED)).ok()?);
+            let process =
+                Path::new("/proc").join(fs::read_to_string(self.folder.join(STARTED)).ok()?);
             let has_entered = id(&process.join("exe"))? != id(Path::new("/proc/self/exe"))?
                 && id(&process.join("root"))? == id(&self.root)?;
             has_entered.then_some(process)

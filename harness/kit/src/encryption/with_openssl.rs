@@ -35,15 +35,14 @@ impl Encryption {
             return Ok(None);
         }
         let broken = |e| format!("tls: {e}");
-        let unfit = |option: &str, file: &std::path::Path, what: &str| match std::fs::File::open(
-            file,
-        ) {
-            Err(e) => format!("{option}: cannot read {}: {e}", file.display()),
-            Ok(_) => format!(
-                "{option}: {} does not hold {what} in PEM format",
-                file.display()
-            ),
-        };
+        let unfit =
+            |option: &str, file: &std::path::Path, what: &str| match std::fs::File::open(file) {
+                Err(e) => format!("{option}: cannot read {}: {e}", file.display()),
+                Ok(_) => format!(
+                    "{option}: {} does not hold {what} in PEM format",
+                    file.display()
+                ),
+            };
         let mut tls = SslConnector::builder(SslMethod::tls_client()).map_err(broken)?;
         match &self.tls {
             Tls::Verified { ca: Some(ca) } => {

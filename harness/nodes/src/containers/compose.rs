@@ -1,13 +1,13 @@
 //! Runs Docker Compose. The user's files are read as the user, whose variables sudo would drop. Root only gets the result.
 
-use std::time::Duration;
+use std::{path::PathBuf, time::Duration};
 
 use control::{Command, Output};
 use exit::Failure;
 use reports::escape::inert_lines;
 use serde_json::Value;
 
-use super::{compose_files::ComposeFiles, engine, machine::Machine};
+use super::{compose_files::ComposeFiles, engine, hooks::Unhooked, machine::Machine};
 
 /// How much of Compose's error output is quoted: its last lines, and the most characters of each.
 const LINES: usize = 10;
@@ -48,22 +48,20 @@ impl Compose {
         files: &ComposeFiles,
         project: Option<&str>,
     ) -> Result<Value, Failure> {
-        let mut words = self.words.clone();
-        words.extend(
-            project
-                .into_iter()
-                .flat_map(|it| ["-p", it])
-                .map(str::to_owned),
-        );
-        for file in &files.all {
-            words.extend(["-f".to_owned(), file.display().to_string()]);
+        let options = Vec::from_iter(project.into_iter().flat_map(|it| ["-p", it]));
+        let mut file = self.config(&options, &files.all)?;
+        if file.is_err()
+            && matches!(self.machine, Machine::Here)
+            && self.is_version_1()?
+            && let Some(copies) = Unhooked::of(&files.all)
+        {
+            let folder = files.all[0].with_file_name("").display().to_string();
+            let options = [&options[..], &["--project-directory", &folder]].concat();
+            file = self.config(&options, &copies.files)?.and_then(|mut it| {
+                let restored = copies.restore(&mut it).map(|()| it);
+                restored.ok_or_else(|| "its hooks need version 2.30 of Compose".to_owned())
+            });
         }
-        words.push("config".to_owned());
-        let said = self.machine.exec(&Command::new(words))?;
-        let file = match said.success() {
-            true => serde_yaml::from_str::<Value>(&said.text()).map_err(|e| e.to_string()),
-            false => Err(complaint(&said)),
-        };
         let mut file = file.map_err(|why| Failure::usage(format!("{files}: {why}")))?;
         files::secrets::note_containers(&file["services"]);
         // Version 2 of Compose prints the name, and has applied the profiles.
@@ -75,6 +73,31 @@ impl Compose {
         };
         apply_profiles(&mut file, &profiles.unwrap_or_default());
         Ok(file)
+    }
+
+    fn is_version_1(&self) -> Result<bool, Failure> {
+        let words = self.words.iter().map(String::as_str);
+        let ask = Command::new(words.chain(["version", "--short"]));
+        Ok(self.machine.exec(&ask)?.text().starts_with("1."))
+    }
+
+    /// Runs `config`. The inner error says why Compose refuses the files.
+    fn config(
+        &self,
+        options: &[&str],
+        files: &[PathBuf],
+    ) -> Result<Result<Value, String>, Failure> {
+        let mut words = self.words.clone();
+        words.extend(options.iter().map(|it| (*it).to_owned()));
+        for file in files {
+            words.extend(["-f".to_owned(), file.display().to_string()]);
+        }
+        words.push("config".to_owned());
+        let said = self.machine.exec(&Command::new(words))?;
+        Ok(match said.success() {
+            true => serde_yaml::from_str(&said.text()).map_err(|e| e.to_string()),
+            false => Err(complaint(&said)),
+        })
     }
 
     /// Runs a command as root, for the project with this name and this [resolved](Self::resolve) file. `folder` is that of the

@@ -35,9 +35,14 @@ fn read(path: &Path) -> Option<Value> {
 impl Unhooked {
     /// Returns `None` if these files have no hooks, or cannot be copied.
     pub(super) fn of(originals: &[PathBuf]) -> Option<Self> {
-        let mut all = originals.iter().map(|it| read(it)).collect::<Option<Vec<_>>>()?;
+        let mut all = originals
+            .iter()
+            .map(|it| read(it))
+            .collect::<Option<Vec<_>>>()?;
         let mut hooks = Vec::new();
-        let services = all.iter_mut().filter_map(|it| it.get_mut("services")?.as_object_mut());
+        let services = all
+            .iter_mut()
+            .filter_map(|it| it.get_mut("services")?.as_object_mut());
         for (name, service) in services.flatten() {
             for key in KEYS {
                 if let Some(Value::Array(own)) = service.as_object_mut()?.remove(key) {
@@ -46,7 +51,10 @@ impl Unhooked {
             }
         }
         hooks.first()?;
-        let carried = hooks.iter_mut().flat_map(|it| texts(&mut it.2)).map(|it| it.clone());
+        let carried = hooks
+            .iter_mut()
+            .flat_map(|it| texts(&mut it.2))
+            .map(|it| it.clone());
         let carried = Vec::from_iter(carried);
         let carrier = json!({ "image": CARRIER, "command": carried });
         let services = all.first_mut()?.get_mut("services")?.as_object_mut()?;
@@ -74,7 +82,11 @@ impl Unhooked {
         for (name, key, hook) in self.hooks {
             // A service of a profile that is not active may be missing.
             if let Some(service) = services.get_mut(&name).and_then(Value::as_object_mut) {
-                service.entry(key).or_insert(json!([])).as_array_mut()?.push(hook);
+                service
+                    .entry(key)
+                    .or_insert(json!([]))
+                    .as_array_mut()?
+                    .push(hook);
             }
         }
         Some(())

@@ -5,6 +5,7 @@ mod claims;
 mod compose;
 mod compose_files;
 mod engine;
+mod hooks;
 mod inspect;
 mod irreversible;
 pub mod lab;

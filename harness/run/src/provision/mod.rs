@@ -13,7 +13,7 @@ use std::{
     sync::Arc,
 };
 
-use adapter::{AdapterFile, AdapterTarget, Address, Attached, Complaints, Launched, Means};
+use adapter::{AdapterFile, AdapterTarget, Attached, Complaints, Launched, Means};
 use config::{At, Config, LabChoice, NodeSource, SeedChoice, read_adapter};
 use control::{Cluster, Command, Node, Remote, RemoteExt, System};
 use embedded::{Embedded, EmbeddedConfig, LaunchError};

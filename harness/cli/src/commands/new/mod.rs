@@ -7,8 +7,9 @@ mod workflow;
 
 use std::{fs, path::Path};
 
-use adapter::{AdapterFile, Address, json_workload::JsonWorkload};
+use adapter::{AdapterFile, json_workload::JsonWorkload};
 use args::NewArgs;
+use config::At;
 use exit::{Exit, Failure};
 use output::terminal::Terminal;
 
@@ -33,7 +34,7 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     let client = adapter::CLIENTS
         .into_iter()
         .find(|it| args.client.as_deref() == Some(it.0));
-    let at: Address = match (&args.http, &args.at) {
+    let at: At = match (&args.http, &args.at) {
         (Some(url), _) => read("--http", url)?,
         (None, Some(at)) => read("--at", at)?,
         (None, None) => read(
@@ -75,7 +76,7 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     // The created program uses SQLite, which has no server. So the port is commented out, unless schism is to start a server.
     let served = program.is_none() || args.launch.is_some() || !args.compose.is_empty();
     let unless_served = if served { "" } else { "# " };
-    let port = at.port;
+    let port = at.address.port;
     let launch = match &args.launch {
         Some(command) => format!(
             "launch:\n  command: {}\n{}",
@@ -99,7 +100,7 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
         Some(parent) if parent != Path::new("") => parent,
         _ => Path::new("."),
     };
-    let workflow = Workflow::new(args, parent, name, served.then_some(&at))?;
+    let workflow = Workflow::new(args, parent, name, served.then_some(&at.address))?;
     let cluster = match (workflow.compose(), &args.launch) {
         (Some(files), _) => format!(
             "cluster: {{ compose: {}{} }}\n",
@@ -216,7 +217,7 @@ fn unwritten(workload: &JsonWorkload) -> String {
     all.join("\n\n") + "\n"
 }
 
-fn read(option: &str, text: &str) -> Result<Address, Failure> {
+fn read(option: &str, text: &str) -> Result<At, Failure> {
     text.parse()
         .map_err(|e| Failure::usage(format!("{option}: {e}")))
 }

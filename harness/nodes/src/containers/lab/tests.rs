@@ -137,6 +137,12 @@ fn each_service_gets_its_role() {
             "members: n1 is store:7000; companions: n2 is eye",
         ),
         (
+            "redis",
+            6379,
+            "f0: { image: own }, f1: { image: own }, load: { image: own, entrypoint: [sleep, infinity], depends_on: [f0, f1] }",
+            "members: n1 is f0:6379, n2 is f1:6379; running beside them: load",
+        ),
+        (
             "patroni",
             5432,
             "etcd1: { image: patroni, command: etcd }, etcd2: { image: patroni, command: etcd }, haproxy: { image: patroni, ports: [5000] }, \

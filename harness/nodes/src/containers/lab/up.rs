@@ -277,7 +277,11 @@ impl Up<'_> {
             let why = format!("hook {} of `post_start` {how}: {}", *done + 1, said.text());
             let error = own.error("cannot start", why.trim_end_matches([':', ' ']).to_owned());
             let state = remote.run(&self.project.daemon(&own.node).state())?.text();
-            return if state == "gone" { Ok(Some(error)) } else { Err(error) };
+            return if state == "gone" {
+                Ok(Some(error))
+            } else {
+                Err(error)
+            };
         }
         Ok(None)
     }
