@@ -282,6 +282,8 @@ fn start(
         }
         Err(failure) => return Err(failure),
     };
+    super::together::name_lacks(&mut ready, ui);
+    super::account::write(&ready.dir, &ready.asked)?;
     ready.later.learn(&mut ready.cluster, &mut ready.service)?;
     let is_network = |it: &Kind| matches!(it, Kind::Partition | Kind::Packets);
     if is_on_hosts && ready.config.faults.kinds().iter().any(is_network) {

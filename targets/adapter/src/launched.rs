@@ -221,7 +221,10 @@ impl Launched {
                     }
                 })?;
             }
-            if Instant::now() >= deadline || control::interrupt::is_due() {
+            if Instant::now() >= deadline
+                || self.file.transport.is_refused()
+                || control::interrupt::is_due()
+            {
                 return Err(error);
             }
             std::thread::sleep(PAUSE);
@@ -263,12 +266,13 @@ impl Launched {
     }
 
     fn leaders_over_http(&self) -> Vec<bool> {
-        primary::over_http(self.nodes.iter().map(|node| {
+        let each = self.nodes.iter().map(|node| {
             let (plan, (usual, asked)) = (self.plan(node), self.file.ports_of(&node.name));
             // On a shared host, both ports go up alike.
             let port = asked.wrapping_add(plan.port.wrapping_sub(usual));
             (plan.primary.as_ref(), self.called(node, port))
-        }))
+        });
+        primary::over_http(&self.file, each)
     }
 
     /// Returns the nodes on the host of this one.
