@@ -16,7 +16,11 @@ for program; do
   file=$(type -P "$program" || echo "$program")
   case $program in */*) install -D "$file" "root$file" ;; *) cp -L "$file" root/usr/bin/ ;; esac
   # A static program has no libraries.
-  for library in $(ldd "$file" 2>/dev/null | grep -o '/[^ ]*' || true); do install -D "$library" "root$library"; done
+  for library in $(ldd "$file" 2>/dev/null | grep -o '/[^ ]*' || true); do
+    install -D "$library" "root$library"
+    # The image lacks this machine's ld.so.cache, so its loader searches only the usual folders.
+    case $library in /lib* | /usr/lib*) ;; *) mkdir -p root/usr/lib && ln -sf "$library" root/usr/lib/ ;; esac
+  done
 done
 (cd root && bash -euc "${FILL:-}")
 # The same files give the same digest.
