@@ -1,4 +1,5 @@
-//! Reaches a node over SSH, with libssh2 (through the `ssh2` crate).
+//! Reaches a node over SSH, with libssh2 (through the `ssh2` crate) or, for the logins that it lacks, with OpenSSH's `ssh`.
+//! [`session`] chooses between them. All that follows holds for both.
 //!
 //! # Connections
 //!
@@ -18,7 +19,7 @@
 //!
 //! Every timeout is extended by the node's [slack](slack).
 //!
-//! Two waits have no timeout: resolving a host name, and waiting for an SSH agent that prompts its user.
+//! With libssh2, two waits have no timeout: resolving a host name, and waiting for an SSH agent that prompts its user.
 //!
 //! # Retries
 //!
@@ -41,36 +42,38 @@ mod broken;
 )]
 mod endpoint;
 #[cfg(feature = "ssh")]
+mod exchange;
+mod exec;
+#[cfg(feature = "ssh")]
 mod host_key;
 #[cfg(feature = "ssh")]
-mod login;
-mod long_line;
-mod pool;
+mod libssh2;
 #[cfg(feature = "ssh")]
-mod proxy;
+mod login;
+#[cfg(feature = "ssh")]
+mod openssh;
+mod pool;
 #[cfg(feature = "ssh")]
 mod session;
 #[cfg(not(feature = "ssh"))]
 #[path = "ssh/no_session.rs"]
 mod session;
+mod shell;
 mod slack;
 #[cfg(feature = "ssh")]
 mod socket;
 mod turn;
 
-use std::{
-    path::Path,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{path::Path, sync::Arc, time::Duration};
 
 use broken::Broken;
-pub use endpoint::{Auth, Endpoint, HostKeys, Password};
+pub use endpoint::{Auth, Endpoint, HostKeys, OpenSsh, Password};
 use pool::{Pool, log_in};
 use session::Session;
 use slack::Slack;
+use turn::Turn;
 
-use crate::{Command, Error, Node, Output, Parcel, Remote, RemoteExt, sudo};
+use crate::{Command, Error, Node, Output, Parcel, Remote, RemoteExt};
 
 /// The slowest rate at which a file may travel, in bytes per second.
 const SLOWEST: u64 = 32 << 10;
@@ -84,6 +87,7 @@ fn time_for(bytes: u64) -> Duration {
 pub struct Ssh {
     pool: Arc<Pool>,
     slack: Arc<Slack>,
+    sudo: Arc<exec::KnownSudo>,
 }
 
 impl std::fmt::Debug for Ssh {
@@ -98,7 +102,9 @@ impl Ssh {
     /// Connects to the node, checks its host key, and logs in.
     pub fn connect(mut endpoint: Endpoint) -> Result<Self, Error> {
         endpoint.patience += endpoint.slack.unwrap_or_default();
-        let first = log_in(&endpoint)?;
+        let turn = Turn::take(endpoint.first_server(), endpoint.patience);
+        let first = Session::first(&mut endpoint)?;
+        drop(turn);
         let slack = match endpoint.slack {
             Some(set) => Slack::Set(set),
             None => {
@@ -107,9 +113,11 @@ impl Ssh {
                 measured
             }
         };
+        shell::check(&first, &endpoint)?;
         Ok(Self {
             pool: Pool::new(endpoint, first),
             slack: Arc::new(slack),
+            sudo: Arc::default(),
         })
     }
 
@@ -137,32 +145,6 @@ impl Ssh {
         result.map_err(Broken::into_error)
     }
 
-    /// Runs a command whose input goes on with these bytes.
-    fn feed(&self, command: &Command, bytes: &[u8]) -> Result<Output, Error> {
-        let command = &command.clone().deadline(command.deadline + self.slack());
-        let sent = command.concealed();
-        let (endpoint, timed) = (&self.pool.endpoint, sent.under_timer());
-        let password = endpoint.sudo_password.as_ref().map(Password::reveal);
-        let (words, prefix) = match self.needs_sudo(command) {
-            true => sudo::wrap(timed, password),
-            false => (timed, String::new()),
-        };
-        let line = crate::quote(&words).map_err(|e| self.io("sending a command", e))?;
-        let input = prefix + sent.stdin.as_deref().unwrap_or_default();
-        let (line, input) = long_line::shortened(line, input);
-        let input = [input.as_bytes(), bytes].concat();
-        let exec = |session: &Session| {
-            let began = Instant::now();
-            let output = session.exec((&line, &input), command, endpoint.patience);
-            output.inspect(|_| self.slack.note(began.elapsed()))
-        };
-        let mut output = self.with(exec, command.idempotent)?;
-        if self.needs_sudo(command) {
-            sudo::admitted(&mut output.stderr, &endpoint.node.name, &endpoint.user)?;
-        }
-        Ok(output)
-    }
-
     /// Writes a file of `size` bytes, which the command `unpack` makes of `sent`. It is written as root, so it can be anywhere.
     fn send(
         &self,
@@ -180,10 +162,6 @@ impl Ssh {
             .idempotent()
             .deadline(time + Duration::from_secs(30));
         self.succeeded(&put, self.feed(&put, sent)?).map(drop)
-    }
-
-    fn needs_sudo(&self, command: &Command) -> bool {
-        command.root && self.pool.endpoint.user != "root"
     }
 
     fn io(&self, what: impl Into<String>, reason: impl ToString) -> Error {
@@ -235,6 +213,7 @@ impl Remote for Ssh {
         Some(Arc::new(Self {
             pool: Pool::new(endpoint, first),
             slack: Arc::clone(&self.slack),
+            sudo: Arc::clone(&self.sudo),
         }))
     }
 

@@ -26,7 +26,8 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
         terminal,
         worst: Exit::Pass,
     };
-    if args.what.is_none() && args.node.is_empty() && args.lab.is_none() && args.faults.is_none() {
+    let has_nodes = !args.node.is_empty() || args.lab.is_some();
+    if args.what.is_none() && !has_nodes && args.faults.is_none() && args.set.is_empty() {
         page.this_machine();
         return Ok(Exit::Pass);
     }
@@ -38,6 +39,7 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
         ssh_user: args.ssh_user.clone(),
         ssh_key: args.ssh_key.clone(),
         known_hosts: args.known_hosts.clone(),
+        set: args.set.clone(),
         ..RunArgs::default()
     };
     let (config, _) = Config::resolve(&said)?;
@@ -141,7 +143,11 @@ impl Page<'_> {
     }
 
     fn hosts(&mut self, entry: &RegisteredTarget, config: &Config) -> Result<(), Failure> {
-        let Reached { cluster, failures } = provision::hosts(config)?.reach()?;
+        let mut access = provision::hosts(config)?;
+        let Reached {
+            mut cluster,
+            failures,
+        } = access.reach()?;
         for e in &failures {
             self.bad(&format!("{}: no access", e.node()), &e.to_string());
         }
@@ -149,10 +155,14 @@ impl Page<'_> {
         for node in cluster.nodes() {
             usable &= self.host(entry, config, &**cluster.remote(&node.name))?;
         }
-        match usable {
-            true => self.faults(entry, config, &cluster),
-            false => Ok(()),
+        if !usable {
+            return Ok(());
         }
+        if let Some(line) = provision::locate(&mut access, &cluster, config)? {
+            self.good("addresses", &line);
+            cluster = access.connect()?;
+        }
+        self.faults(entry, config, &cluster)
     }
 
     /// Checks that the server's process can be found on each host, and that the configured faults are possible there.
@@ -191,10 +201,10 @@ impl Page<'_> {
         let root = remote.run(&Command::new(["true"]).root().idempotent());
         match &root {
             Ok(_) => self.good(node, "root"),
-            Err(e) => self.bad(
-                &format!("{node}: no root access: {e}"),
-                "log in as root, or give the user passwordless sudo",
-            ),
+            Err(control::Error::Sudo { reason, .. }) => {
+                self.bad(&format!("{node}: no root access"), reason)
+            }
+            Err(e) => self.bad(&format!("{node}: no root access"), &e.to_string()),
         }
         let has = |program: &str| needs::is_on(remote, program);
         match ["nft", "iptables"].into_iter().find(|filter| has(filter)) {
@@ -266,14 +276,22 @@ impl Page<'_> {
         cluster: &Cluster,
     ) -> Result<(), Failure> {
         let system = provision::system(entry, config, cluster.nodes())?;
+        let mut cluster =
+            provision::described(provision::grouped(cluster.clone(), &*system), config)?;
+        if let Err(failure) = provision::check_clients(&mut cluster, config, &*system) {
+            let (what, fix) = failure
+                .message
+                .split_once('\n')
+                .unwrap_or((&failure.message, ""));
+            self.bad(what, fix);
+        }
         if ownership::is_in_question(config)
-            && let Err(failure) = ownership::vacant(cluster, &*system)
+            && let Err(failure) = ownership::vacant(&cluster, &*system)
         {
             let mut lines = failure.message.lines();
             let fix = lines.next_back().unwrap_or_default();
             self.bad(&Vec::from_iter(lines).join("; "), fix);
         }
-        let cluster = provision::described(provision::grouped(cluster.clone(), &*system), config)?;
         self.faults_of(config, &cluster, &*system)
     }
 
