@@ -1,7 +1,8 @@
 //! The checker `availability`: at least a required share of all calls succeeded. It runs only if the user names that share.
 //!
 //! A failed comparison, an empty queue and a lock that is held are answers, so they count as successes. The checker is sound and complete, and takes
-//! O(n) time. A call that fails while a fault has hit its own link does not count, because no system could have answered it. The checker is modelled on the option `--availability` of Kyle Kingsbury's Maelstrom.
+//! O(n) time. A call that fails while a fault has hit its own link does not count, because no system could have answered it.
+//! The checker is modelled on the option `--availability` of Kyle Kingsbury's Maelstrom.
 
 use history::{Nanos, Nodes, Row, Status, Table, fault::FaultSpan};
 

@@ -80,7 +80,7 @@ impl Layers {
     }
 }
 
-/// Returns whether a configuration names a single node, which has no links to cut.
+/// Returns whether a configuration names a single node, which has no links to other nodes.
 fn has_one_node(config: &Config) -> bool {
     let cluster = &config.cluster;
     let named = cluster.nodes.len() + cluster.docker.len() + cluster.podman.len();

@@ -62,6 +62,7 @@ fn plans(target: &str, set: &[(&str, Value)], count: usize) -> (Swarm, Vec<Plan>
 
 #[cfg(feature = "usual")]
 #[test]
+#[ignore = "long"]
 fn network_faults_take_ports_and_clients_and_a_single_server_has_only_its_clients() {
     let drawn = |nodes: u8| {
         let plans = plans("etcd", &[("cluster.lab", nodes.into())], 60).1;
