@@ -7,7 +7,7 @@ use std::{path::Path, sync::Arc};
 use config::{At, LoginConfig, TargetConfig, TlsChoice};
 use control::{Cluster, System};
 use exit::Failure;
-use kit::{ClientCertificate, Login, Server, Servers, Service, Tls};
+use kit::{Encryption, Login, Server, Servers, Service};
 use output::ui::Ui;
 use runner::store::{RunDir, RunState, Store};
 use serde::{Deserialize, Serialize};
@@ -115,15 +115,16 @@ impl Space {
             node: control::Node::new(name(i), &at.address.host),
             port: at.address.port,
         });
+        let Encryption { tls, certificate } = self.login.encryption(at.iter().all(seems_plain));
         let servers = Servers {
-            login: login(&self.login, &at)?,
+            login: Login {
+                user: self.login.user.clone(),
+                password: logins::secret(&self.login.password)?.or(self.login.found.clone()),
+                tls,
+            },
             at: servers.collect(),
             space: self.name.clone(),
         };
-        let certificate = self.login.cert.as_ref().map(|cert| ClientCertificate {
-            cert: files::home(cert.clone()),
-            key: files::home(self.login.key.as_ref().unwrap_or(cert).clone()),
-        });
         entry.attached(&self.options, servers, certificate)
     }
 
@@ -196,28 +197,10 @@ pub fn sweep(store: &Store, target: &TargetConfig, ui: &Ui) -> Result<(), Failur
     Ok(())
 }
 
-/// Returns how clients log in. By default, all connections use TLS and verify the server's certificate. As an exception, TLS is
-/// off by default if all servers are local and no certificate is named. For a server whose address is a URL, the scheme counts instead
-/// of the host: `http:` is treated as local, and `https:` as remote.
-fn login(config: &LoginConfig, at: &[At]) -> Result<Login, Failure> {
-    let plain = |at: &At| {
-        let host = &at.address.host;
-        let ip = host.parse::<std::net::IpAddr>();
-        let here = host == "localhost" || ip.is_ok_and(|ip| ip.is_loopback());
-        at.encrypted.map_or(here, |encrypted| !encrypted)
-    };
-    let verified = || Tls::Verified {
-        ca: config.ca.clone().map(files::home),
-    };
-    Ok(Login {
-        user: config.user.clone(),
-        password: logins::secret(&config.password)?.or(config.found.clone()),
-        tls: match config.tls {
-            Some(TlsChoice::Off) => Tls::Off,
-            Some(TlsChoice::Unverified) => Tls::Unverified,
-            Some(TlsChoice::On) => verified(),
-            None if !config.has_certificates() && at.iter().all(plain) => Tls::Off,
-            None => verified(),
-        },
-    })
+/// Returns whether a server gets no TLS by default: if its URL says so, or else if it is on this machine.
+fn seems_plain(at: &At) -> bool {
+    let host = &at.address.host;
+    let ip = host.parse::<std::net::IpAddr>();
+    let here = host == "localhost" || ip.is_ok_and(|ip| ip.is_loopback());
+    at.encrypted.map_or(here, |encrypted| !encrypted)
 }
