@@ -21,6 +21,12 @@ impl Remote for Answers {
     fn exec(&self, command: &Command) -> Result<Output, Error> {
         if command.root {
             (self.root)(&self.node)
+        } else if command.argv.last().is_some_and(|it| it.starts_with("10.")) {
+            // A probe of this address.
+            prints(&format!(
+                "{} answers at port 22\n",
+                command.argv[command.argv.len() - 1]
+            ))
         } else {
             Ok(Output::default())
         }
@@ -106,7 +112,7 @@ fn addresses_must_tell_nodes_apart_from_each_other_and_from_us() {
     let works = |_: &Node| prints("nftables\n");
     assert_eq!(
         refused_on(&["127.0.0.1", "127.0.0.1"], "10.0.0.9", works)[0],
-        "partition: n1: 127.0.0.1 is not an address that other nodes can be cut off from; instead: give the node's address in the network that it shares with the others"
+        "partition: n1: 127.0.0.1 is not an address that other nodes can be cut off from; instead: name its address in the network that it shares with the others, in cluster.addresses"
     );
     assert_eq!(
         refused_on(&["10.0.0.1", "10.0.0.1"], "10.0.0.9", works),

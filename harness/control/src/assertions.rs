@@ -23,9 +23,9 @@ pub const FOLDER: &str = "/var/lib/schism-assertions.d";
 static OF_CLIENTS: Mutex<Option<PathBuf>> = Mutex::new(None);
 
 /// Returns the command that gives a node an empty [`FOLDER`]. A server may run as any user, so everybody can write to its file, but
-/// nobody can list the names.
+/// nobody can list the names. Nodes that share a host run the command at the same time.
 pub fn create() -> Command {
-    let script = r#"rm -rf "$1" && mkdir -m 711 "$1""#;
+    let script = r#"mkdir -p -m 711 "$1" && rm -rf "$1"/*"#;
     Command::script(script, [FOLDER]).root().idempotent()
 }
 

@@ -174,17 +174,9 @@ impl AdapterTarget {
                     Some(server) => (server, dialer.through(&address.host, address.port)),
                     None => (address, dialer),
                 };
-                Asks::Http(
-                    HttpClient::connect(
-                        way,
-                        what,
-                        &self.space,
-                        outcomes,
-                        (*timeout, self.deadline),
-                    )
-                    .await?
-                    .keys_from(self.first_key),
-                )
+                let limits = (*timeout, self.deadline);
+                let client = HttpClient::connect(way, what, &self.space, outcomes, limits).await?;
+                Asks::Http(Box::new(client.keys_from(self.first_key)))
             }
             Means::Stdio(_) => Asks::Stdio(Box::new(self.program(node, Some(workload)).await?)),
         };
@@ -323,7 +315,7 @@ pub struct AdapterClient {
 
 #[derive(Debug)]
 enum Asks {
-    Http(HttpClient),
+    Http(Box<HttpClient>),
     Stdio(Box<StdioClient>),
 }
 
