@@ -22,7 +22,8 @@ def small(name: str, key: str = "", *values: str) -> str:
     if name == "SET" and (habit != "forgets" or key not in data):
         data[key] = list(values)
     if name == "DEL":
-        open("deleted", "a").write(f"{key}\n")
+        with open("deleted", "a") as deleted:
+            deleted.write(f"{key}\n")
     if name == "GET":
         return f"${len(data[key][0])}\r\n{data[key][0]}" if key in data else "$-1"
     return {"SET": "+OK", "DEL": ":1", "PING": "+PONG"}.get(name, f"-ERR unknown command '{name}'")

@@ -153,7 +153,7 @@ pub(crate) fn age(text: &str) -> Result<Age, String> {
 #[derive(Debug, Args)]
 pub struct ReportArgs {
     /// Runs: an id or a prefix of one, latest, latest-fail, -1, or a path.
-    #[arg(required = true, allow_hyphen_values = true, value_name = "RUN")]
+    #[arg(required = true, allow_negative_numbers = true, value_name = "RUN")]
     pub what: Vec<String>,
 }
 
