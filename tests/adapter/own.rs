@@ -81,7 +81,8 @@ impl Drop for Server {
 fn passes_and_finds_a_double_booking(adapter: &str) {
     let shell = project(adapter);
     let sound = Server::start(&shell, "sound");
-    shell.judged(&sound.run(&["--time", "1s"])).code(0);
+    // On a busy machine, the programs of the clients take a second to start.
+    shell.judged(&sound.run(&["--time", "4s"])).code(0);
     let history = shell.records("history.jsonl");
     for f in ["book", "cancel", "look"] {
         assert!(history.iter().any(|it| it["f"] == f && it["type"] == "ok"));
@@ -253,7 +254,7 @@ fn an_unknown_workload_or_function_is_answered_with_the_way_to_declare_it() {
 fn a_violation_before_the_crash_is_not_blamed_on_it() {
     let _alone = root::alone(&["python3"]);
     let shell = project(&ADAPTER.replace("default: sound", "default: blind"));
-    let run = "run x.yaml --lab 1 --schedule crashes --keys 1 --time 12s";
+    let run = "run x.yaml --lab 1 --keys 1 --faults kill --time 5m --set schedule.crashes.rounds=1";
     shell.judged(&Vec::from_iter(run.split(' '))).code(1);
     let latest = shell.path().join("runs/latest").canonicalize().unwrap();
     let runs = fs::read_dir(latest.parent().unwrap()).unwrap().flatten();
