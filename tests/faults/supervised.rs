@@ -196,7 +196,7 @@ fn a_unit_that_a_killed_run_has_stopped_is_started_again() {
         .says("healed and verified")
         .says("removed schism_");
     is_as_before(&lab);
-    assert!(!lab.ssh("n2", &["ls /run"]).contains("supervised"));
+    assert!(!lab.ssh("n2", &["ls /run /var/lib"]).contains("supervised"));
 }
 
 const REDIS: &str = "redis-server --protected-mode no --dir /var/tmp --appendonly yes --appendfsync always --pidfile /run/db.pid --logfile /var/tmp/db.log";

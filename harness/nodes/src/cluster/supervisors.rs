@@ -67,7 +67,8 @@ pub fn guard(
     }: RunUndo<'_>,
 ) -> Result<(), String> {
     const CLAIM: &str = r#"echo "$2" >"$1.run""#;
-    const REMOVE: &str = r#"grep -qsvxF "$2" "$1.run" || rm -rf "$1" "$1".*"#;
+    // The folder for the copy of the log has the name of the notes.
+    const REMOVE: &str = r#"name=${1##*/schism-}; grep -qsvxF "$2" "$1.run" || rm -rf "$1" "$1".* "/var/lib/schism-${name%.pid}""#;
     let Some(processes) = system.processes().filter(|_| system.is_supervised()) else {
         return Ok(());
     };
