@@ -72,6 +72,36 @@ mod nightly {
 
     #[test]
     #[ignore = "needs root, sshd, nft, iptables and etcd"]
+    fn a_fault_at_a_port_that_its_links_do_not_use_is_not_verified() {
+        let (_alone, shell) = (root::alone(&["etcd"]), Shell::new());
+        let faults = [
+            ("partition: { at: n2, ports: [9999] }", false),
+            ("packets: { at: n2, delay: 100ms, ports: [2379] }", false),
+            ("partition: { at: n2, clients: only, ports: [9999] }", false),
+            ("partition: { at: n2, clients: only, ports: [2380] }", false),
+            ("partition: { at: n2, clients: true, ports: [2379] }", true),
+            ("partition: { at: n2, ports: [2380, 9999] }", true),
+        ];
+        let script = faults.iter().zip((1..).step_by(4));
+        let script = script
+            .map(|((fault, _), at)| format!("{{ at: {at}s, inject: {{ {fault} }}, for: 2s }}"));
+        let config = format!(
+            "{{ target: etcd, cluster: {{ lab: 3 }}, run: {{ time: 26s, rate: 30/s }}, schedule: {{ script: [{}] }} }}",
+            Vec::from_iter(script).join(", ")
+        );
+        shell.write("schism.yaml", &config);
+        shell.schism(&["run"]).code(3);
+        let steps = shell.records("faults.jsonl");
+        let verified = steps.iter().filter(|it| it["step"] == "verify");
+        assert_eq!(
+            Vec::from_iter(verified.map(|it| it["ok"] == true)),
+            faults.map(|it| it.1),
+            "{steps:#?}"
+        );
+    }
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, iptables and etcd"]
     fn a_drawn_port_is_that_of_the_peers_and_the_calls_of_clients_still_arrive() {
         let (_alone, shell) = (root::alone(&["etcd"]), Shell::new());
         let facts = run(

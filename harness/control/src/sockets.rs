@@ -1,4 +1,4 @@
-//! The TCP sockets of a node, and whose they are. They show whose server listens at a port, and where the servers' traffic goes. They
+//! The sockets of a node, and whose they are. They show whose server listens at a port, and where the servers' traffic goes. They
 //! are read from `/proc`, so the node needs only shell tools.
 
 use std::{
@@ -9,25 +9,31 @@ use std::{
 
 use crate::{Daemon, Error, Node, Remote, RemoteExt, System};
 
-/// The TCP sockets of a node at one moment.
+/// The sockets of a node at one moment.
 #[derive(Debug, Clone, Default)]
 pub struct Sockets(Vec<Socket>);
 
-/// A TCP socket.
+/// A socket of TCP or UDP.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Socket {
     /// The node's own end. An IPv4 address never appears in the form of IPv6.
     pub local: SocketAddr,
     /// The other end.
     pub remote: SocketAddr,
-    /// Whether it waits for connections.
-    pub(crate) listens: bool,
+    role: Role,
     /// Whether it is an open connection, and neither opening nor closing.
     pub is_established: bool,
     /// The ID and the name of a process that holds it. A closed socket lingers without one.
     pub holder: Option<(u32, String)>,
     /// Whether a process of the system under test holds it.
     pub is_servers: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Role {
+    Listener,
+    Connection,
+    Udp,
 }
 
 impl Sockets {
@@ -49,7 +55,7 @@ impl Sockets {
     pub fn parse(text: &str) -> Self {
         let mut family = BTreeSet::new();
         let (mut holders, mut names) = (BTreeMap::new(), BTreeMap::new());
-        let (mut rows, mut process) = (Vec::new(), 0);
+        let (mut rows, mut process, mut is_udp) = (Vec::new(), 0, false);
         for line in text.lines() {
             if let Some(ids) = line.strip_prefix("family ") {
                 family.extend(ids.split(' ').filter_map(|id| id.parse::<u32>().ok()));
@@ -65,11 +71,13 @@ impl Sockets {
                 if family.contains(&process) {
                     *holder = process;
                 }
+            } else if line == "udp" {
+                is_udp = true;
             } else {
-                rows.push(line);
+                rows.push((line, is_udp));
             }
         }
-        let socket = |row: &str| {
+        let socket = |(row, is_udp): (&str, bool)| {
             // The columns of /proc/net/tcp are described in the kernel's proc_net_tcp.rst.
             let columns = Vec::from_iter(row.split_whitespace());
             let holder = holders.get(columns.get(9)?);
@@ -77,7 +85,11 @@ impl Sockets {
             Some(Socket {
                 local: address(columns[1])?,
                 remote: address(columns[2])?,
-                listens: columns[3] == "0A",
+                role: match columns[3] {
+                    _ if is_udp => Role::Udp,
+                    "0A" => Role::Listener,
+                    _ => Role::Connection,
+                },
                 is_established: columns[3] == "01",
                 holder: holder.map(|id| (*id, name(id))),
                 is_servers: holder.is_some_and(|id| family.contains(id)),
@@ -88,12 +100,21 @@ impl Sockets {
 
     /// Returns the sockets that wait for connections.
     pub fn listeners(&self) -> impl Iterator<Item = &Socket> {
-        self.0.iter().filter(|socket| socket.listens)
+        self.with(Role::Listener)
     }
 
     /// Returns the connections in all states.
     pub fn connections(&self) -> impl Iterator<Item = &Socket> {
-        self.0.iter().filter(|socket| !socket.listens)
+        self.with(Role::Connection)
+    }
+
+    /// Returns the sockets of UDP, which are neither listeners nor connections.
+    pub fn udp(&self) -> impl Iterator<Item = &Socket> {
+        self.with(Role::Udp)
+    }
+
+    fn with(&self, role: Role) -> impl Iterator<Item = &Socket> {
+        self.0.iter().filter(move |socket| socket.role == role)
     }
 }
 
@@ -127,7 +148,7 @@ fn address(text: &str) -> Option<SocketAddr> {
 
 #[cfg(test)]
 mod tests {
-    use std::net::{TcpListener, TcpStream};
+    use std::net::{TcpListener, TcpStream, UdpSocket};
 
     use super::*;
     use crate::Local;
@@ -157,6 +178,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let at = listener.local_addr().unwrap();
         let _client = TcpStream::connect(at).unwrap();
+        let udp = UdpSocket::bind("127.0.0.1:0").unwrap();
         let nobody = Daemon {
             argv: Vec::new(),
             directory: String::new(),
@@ -173,5 +195,7 @@ mod tests {
         assert!(own.holder.is_some() && !own.is_servers, "{own:?}");
         let mut connections = sockets.connections();
         assert!(connections.any(|it| it.remote == at && it.is_established));
+        let mut bound = sockets.udp();
+        assert!(bound.any(|it| it.local == udp.local_addr().unwrap() && it.holder.is_some()));
     }
 }

@@ -61,6 +61,7 @@ pub use move_leader::MoveLeader;
 pub use packets::Packets;
 pub use partition::{How, Partition};
 pub use pause::Pause;
+pub(crate) use ports::Listed;
 pub use ports::Ports;
 pub use power::Power;
 pub use read_only::ReadOnly;

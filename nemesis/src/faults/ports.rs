@@ -87,7 +87,7 @@ impl Ports {
 }
 
 /// Ports as part of a description: `port 2379, 2380`.
-pub(super) struct Listed<'a>(pub(super) &'a [u16]);
+pub(crate) struct Listed<'a>(pub(crate) &'a [u16]);
 
 impl fmt::Display for Listed<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

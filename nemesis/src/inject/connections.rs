@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 
 use super::{Injector, verify::ProbeResults};
 use crate::{
+    faults::Listed,
     net::traffic::{Endpoints, NodeSockets, Traffic},
     plan::Plan,
 };
@@ -20,11 +21,32 @@ impl Injector {
         self.traffic_on(&[], &[]);
     }
 
-    /// Checks that the servers' traffic does not go around the links that a plan cuts or shapes. Returns `None` if it has no such
-    /// links, or if they have no addresses.
+    /// Checks that the servers' traffic does not go around the links and ports that a plan cuts or shapes. Returns `None` if there
+    /// is nothing to say, or if the links have no addresses.
     pub(super) fn meets_traffic(&self, plan: &Plan) -> Option<ProbeResults> {
         let links = plan.links_of_nodes();
-        let met = (!links.is_empty()).then(|| self.traffic_on(&links, &plan.ports))??;
+        let is_used = || {
+            let (known, has_clients) = (self.wires.lock(), !plan.clients().is_empty());
+            let is_used = |&port: &u16| {
+                !links.is_empty() && known.is_peers_port(port)
+                    || has_clients && known.is_clients_port(port)
+            };
+            plan.ports.is_empty() || plan.ports.iter().any(is_used)
+        };
+        if links.is_empty() && is_used() {
+            return None;
+        }
+        let met = match self.traffic_on(&links, &plan.ports)? {
+            Ok(_) if !is_used() => Err(match links.is_empty() {
+                true => format!("no server serves clients at {}", Listed(&plan.ports)),
+                false => format!(
+                    "the servers do not call each other at {} (see the options `ports` and `clients`)",
+                    Listed(&plan.ports)
+                ),
+            }),
+            Ok(_) if links.is_empty() => return None,
+            met => met,
+        };
         Some(ProbeResults {
             ok: met.is_ok(),
             measured: Vec::new(),

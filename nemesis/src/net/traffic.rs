@@ -7,6 +7,8 @@
 //! - It goes to such a host, and the servers have never been seen to talk directly.
 //!
 //! Servers that do not talk to each other at all have no traffic that could go around. UDP is cut like TCP, but is not followed.
+//!
+//! A fault that is limited to ports also misses the traffic if the servers use none of them on its links.
 
 use std::{
     collections::BTreeSet,
@@ -46,6 +48,12 @@ pub(crate) struct Traffic {
     ports: BTreeSet<u16>,
     /// The ports at which servers have listened for other hosts.
     listening: BTreeSet<u16>,
+    /// The ports at which the servers' connections have arrived on other nodes, also at proxies.
+    called: BTreeSet<u16>,
+    /// The ports at which the nodes serve clients.
+    client_ports: BTreeSet<u16>,
+    /// The ports of TCP, and those of UDP, at which servers could be reached. If no process is known as a server, all count.
+    open: [BTreeSet<u16>; 2],
 }
 
 /// The way of one connection of a server.
@@ -57,6 +65,8 @@ struct Route {
     /// The first place on the way that faults do not know, or that is on a third node.
     detour: Option<String>,
     to: Goal,
+    /// Whether the other end has accepted it. A probe of a port at which nobody listens never is.
+    is_established: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -111,6 +121,34 @@ impl Traffic {
         ports.iter().copied().collect()
     }
 
+    /// Returns whether the servers may use a port between each other. They may call some only now and then, such as one for
+    /// snapshots. That of the clients does not count, once the servers have been seen to call each other elsewhere.
+    pub(crate) fn is_peers_port(&self, port: u16) -> bool {
+        let [tcp, udp] = &self.open;
+        let is_for_clients = self.client_ports.contains(&port) && !self.called.is_empty();
+        self.called.contains(&port) || udp.contains(&port) || tcp.contains(&port) && !is_for_clients
+    }
+
+    /// Returns whether the clients may use a port.
+    pub(crate) fn is_clients_port(&self, port: u16) -> bool {
+        let [tcp, _] = &self.open;
+        self.client_ports.contains(&port) || tcp.contains(&port) && !self.called.contains(&port)
+    }
+
+    fn learn_open_ports(&mut self, scene: &Endpoints<'_>) {
+        let nodes = scene.node_sockets.iter();
+        self.client_ports
+            .extend(nodes.clone().map(|it| it.client_port));
+        let tcp = Vec::from_iter(nodes.clone().flat_map(|it| it.sockets.listeners()));
+        let udp = Vec::from_iter(nodes.flat_map(|it| it.sockets.udp()));
+        for (open, sockets) in self.open.iter_mut().zip([tcp, udp]) {
+            let counts = |it: &&Socket| {
+                (it.is_servers || self.listening.is_empty()) && !it.local.ip().is_loopback()
+            };
+            open.extend(sockets.into_iter().filter(counts).map(|it| it.local.port()));
+        }
+    }
+
     fn learn(&mut self, scene: &Endpoints<'_>, routes: &[Route]) {
         let listeners = scene
             .node_sockets
@@ -118,10 +156,12 @@ impl Traffic {
             .flat_map(|it| it.sockets.listeners());
         let open = listeners.filter(|it| it.is_servers && !it.local.ip().is_loopback());
         self.listening.extend(open.map(|it| it.local.port()));
+        self.learn_open_ports(scene);
         for route in routes {
             self.used.extend(&route.links);
-            if let Goal::Node(_, port, true) = route.to {
-                self.ports.insert(port);
+            if let Goal::Node(_, port, is_server) = route.to {
+                self.called.extend(route.is_established.then_some(port));
+                self.ports.extend(is_server.then_some(port));
             }
         }
         // Of a short connection, only one closed end may be left. At the clients' port, that may be from a probe.
@@ -240,6 +280,7 @@ impl Endpoints<'_> {
                     links: Vec::new(),
                     detour: None,
                     to: Goal::Outside(call.remote),
+                    is_established: call.is_established,
                 };
                 self.follow(from, call, route, &mut Vec::new(), &mut routes);
             }

@@ -5,7 +5,7 @@ use super::*;
 const CLIENTS: &str = "10.0.0.9";
 
 /// Returns node `n`, whose server listens at 2379 for clients and at 2380 for peers. Each socket is `HOLDER LOCAL REMOTE`. The holder
-/// is `db`, `proxy`, or `-` for a closed socket; the remote end of a listener is `*`.
+/// is `db`, `proxy`, or `-` for a closed socket; the remote end of a listener is `*`. Those after the word `udp` are of UDP.
 fn sockets_of(n: usize, sockets: &[&str]) -> NodeSockets {
     let hex = |text: &str| {
         let at: std::net::SocketAddrV4 = text.replace('*', "0.0.0.0:0").parse().unwrap();
@@ -14,6 +14,10 @@ fn sockets_of(n: usize, sockets: &[&str]) -> NodeSockets {
     let mut text = "family 10\n/proc/10/comm:db\n/proc/20/comm:proxy\n".to_owned();
     let all = [&["db 0.0.0.0:2379 *", "db 0.0.0.0:2380 *"], sockets].concat();
     for (inode, socket) in all.iter().enumerate() {
+        if *socket == "udp" {
+            text += "udp\n";
+            continue;
+        }
         let words = Vec::from_iter(socket.split(' '));
         let state = match words[..] {
             [_, _, "*"] => "0A",
@@ -121,5 +125,35 @@ fn a_proxy_on_a_node_counts_only_if_it_leads_around() {
     assert_eq!(
         met([&["db 10.0.0.1:5000 10.0.0.3:2380"], &[], &neighbour]),
         Ok(0)
+    );
+}
+
+/// Returns those of some ports that peers may use, and those that clients may use, after a look at n1 and n2.
+fn ports_in_use(n1: &[&str], n2: &[&str]) -> [Vec<u16>; 2] {
+    let mut traffic = Traffic::default();
+    judge(&mut traffic, [n1, n2, &[]]).unwrap();
+    [Traffic::is_peers_port, Traffic::is_clients_port].map(|is_used| {
+        let ports = [22, 2379, 2380, 4444, 7946, 9999].into_iter();
+        ports.filter(|it| is_used(&traffic, *it)).collect()
+    })
+}
+
+#[test]
+fn a_port_counts_only_on_the_links_that_may_use_it() {
+    let others = ["proxy 0.0.0.0:22 *", "db 127.0.0.1:9999 *"];
+    assert_eq!(ports_in_use(&[CALLS], &others), [[2380], [2379]]);
+    // Servers that have not called each other yet may do so at any of their ports.
+    assert_eq!(ports_in_use(&[], &others), [[2379, 2380]; 2]);
+    let replicates = "db 10.0.0.1:5001 10.0.0.2:2379";
+    assert_eq!(ports_in_use(&[CALLS, replicates], &[])[0], [2379, 2380]);
+    let idle = ["db 0.0.0.0:4444 *", "udp", "db 0.0.0.0:7946 *"];
+    assert_eq!(
+        ports_in_use(&[CALLS], &idle),
+        [vec![2380, 4444, 7946], vec![2379, 4444]]
+    );
+    let proxied = "db 10.0.0.1:5001 10.0.0.2:9999";
+    assert_eq!(
+        ports_in_use(&[proxied], &["proxy 0.0.0.0:9999 *"])[0],
+        [2380, 9999]
     );
 }
