@@ -125,8 +125,12 @@ impl Traffic {
     /// snapshots. That of the clients does not count, once the servers have been seen to call each other elsewhere.
     pub(crate) fn is_peers_port(&self, port: u16) -> bool {
         let [tcp, udp] = &self.open;
-        let is_for_clients = self.client_ports.contains(&port) && !self.called.is_empty();
-        self.called.contains(&port) || udp.contains(&port) || tcp.contains(&port) && !is_for_clients
+        // A container's published port has no listener on its node.
+        let may_call = match self.client_ports.contains(&port) {
+            true => self.called.is_empty(),
+            false => tcp.contains(&port),
+        };
+        may_call || self.called.contains(&port) || udp.contains(&port)
     }
 
     /// Returns whether the clients may use a port.
