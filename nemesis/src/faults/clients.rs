@@ -8,7 +8,7 @@ use std::{net::ToSocketAddrs as _, time::Duration};
 
 use control::{
     Node,
-    meter::{self, Requests, What},
+    meter::{self, Requests},
 };
 use serde::{Deserialize, Serialize};
 
@@ -221,8 +221,7 @@ fn handshake(node: &Node, port: u16) -> Option<Duration> {
         size: 0,
         wait: Duration::from_millis(900),
     };
-    let said = meter::measure(What::Delay, to.filter(|_| port != 0)?, requests).ok()?;
-    Some(Duration::from_micros(said.split(' ').next()?.parse().ok()?))
+    meter::round_trip(to.filter(|_| port != 0)?, requests)
 }
 
 impl ClientLink {

@@ -89,15 +89,25 @@ type Exchange = (Vec<Instant>, Vec<(Instant, Answer)>);
 
 /// Measures the link to an address, and returns a whole number with its unit. The port 0 stands for pings, which need root.
 pub fn measure(what: What, to: SocketAddr, requests: Requests) -> Result<String, String> {
-    let (sent, came) = match to.port() {
-        0 => pings::exchange(to.ip(), requests).map_err(|e| format!("{}: {e}", to.ip()))?,
-        _ => handshakes::exchange(to, requests).map_err(|e| format!("{to}: {e}"))?,
-    };
-    let said = sum_up(&sent, &came, requests.size).say(what)?;
+    let said = exchange(to, requests)?.say(what)?;
     Ok(match to.port() {
         0 => said,
         port => format!("{said}, at port {port}"),
     })
+}
+
+/// Returns the median time of a request to an address, if any is answered.
+pub fn round_trip(to: SocketAddr, requests: Requests) -> Option<Duration> {
+    let seen = exchange(to, requests).ok()?;
+    (seen.answered > 0).then_some(seen.median)
+}
+
+fn exchange(to: SocketAddr, requests: Requests) -> Result<Seen, String> {
+    let (sent, came) = match to.port() {
+        0 => pings::exchange(to.ip(), requests).map_err(|e| format!("{}: {e}", to.ip()))?,
+        _ => handshakes::exchange(to, requests).map_err(|e| format!("{to}: {e}"))?,
+    };
+    Ok(sum_up(&sent, &came, requests.size))
 }
 
 /// The summary of the answers.
