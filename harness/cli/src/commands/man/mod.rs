@@ -104,10 +104,18 @@ fn pages() -> Result<Vec<(String, String)>, Failure> {
 mod tests {
     use super::*;
 
-    /// Returns the help texts of all commands.
+    /// Returns the help texts of all commands. Only the first has the global options.
     fn reference() -> String {
-        let mut page = String::from("What `schism COMMAND --help` says.\n");
-        for (name, command) in commands() {
+        let mut page = String::from(
+            "What `schism COMMAND --help` says. Every command also takes the options of `schism` itself.\n",
+        );
+        for (name, mut command) in commands() {
+            if name != "schism" {
+                command = command.mut_args(|arg| match arg.is_global_set() {
+                    true => arg.hide(true),
+                    false => arg,
+                });
+            }
             let help = command.term_width(100).render_long_help().to_string();
             let lines: Vec<&str> = help.lines().map(str::trim_end).collect();
             let title = name.replacen('-', " ", 1);
