@@ -44,7 +44,7 @@ EFFECTS = {
     "rolling-restart": ({}, "changed pid", "pid >/run/was"),
     "clock": ({"how": "ahead", "by": "100s"}, "[ $(ahead) -gt 90 ]"),
     "cpu": ({"threads": 3, "nice": 19}, "[ $(ps -eLo stat= | grep -c '^RN') -ge 3 ]"),
-    "memory": ({"megabytes": 50}, "for p in $(pgrep schism); do grep -E 'RssAnon:\\s+5[0-9]{4} ' /proc/$p/status && exit; done; false"),
+    "memory": ({"megabytes": 50}, "for p in $(pgrep schism); do [ $(awk '/^RssAnon/ { print $2 }' /proc/$p/status) -ge 51200 ] && exit; done; false"),
     "descriptors": ({}, "grep -E 'Max open files +[0-9]{1,2} ' /proc/$(pid)/limits"),
     "move-leader": ({"at": "one"}, "changed leader", "leader >/run/was"),
     "maintenance": ({"chore": "defragment"}, "grep defragmented /var/log/schism-etcd.log", "true"),
