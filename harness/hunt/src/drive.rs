@@ -307,6 +307,8 @@ impl Hunter<'_> {
                 && !strikes_several,
             strikes_several,
             needs_several: self.terms.args.replication,
+            first_gave_up: (tally.record.hunt.clusters.first())
+                .is_some_and(|it| it.verdict == Ending::Unknown && it.faults == 0),
             left: longest,
             tour: &covered.map(|it| tally.tour.due(it)).unwrap_or_default(),
             missing: &covered.map(|it| tally.tour.missing(it)).unwrap_or_default(),

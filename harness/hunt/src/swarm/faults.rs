@@ -92,6 +92,8 @@ impl Swarm {
         let longest = match has_episodes {
             // Until a cluster has ended, nothing is set aside for its start and its end.
             true if now.overhead.is_zero() => (now.left / 4 * 3).min(now.longest * 5 / 2),
+            // On slow nodes, the audit takes much longer than the end of the cluster that gave up.
+            true if self.are_nodes_slow(now) => now.left / 2,
             true => now.left,
             false => now.longest.min((TIME * 2 / 3).max(now.overhead)),
         };
@@ -322,7 +324,11 @@ impl Swarm {
         }: &mut Draft<'_>,
     ) -> Result<(), Failure> {
         let is_free = self.config.nodes.sets_up_servers && self.is_free("target.pace");
-        let Some(timers) = self.target.timers().filter(|_| is_free) else {
+        let Some(timers) = self
+            .target
+            .timers()
+            .filter(|_| is_free && !self.are_nodes_slow(now))
+        else {
             return Ok(());
         };
         let paces = [

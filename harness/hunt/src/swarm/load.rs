@@ -159,7 +159,9 @@ impl Swarm {
             draft.now.known,
             !draft.now.tour.is_empty(),
         );
-        let is_alone = !is_tour && self.is_free(WORKLOAD) && draft.sampler.chance(ALONE);
+        let is_slow = self.are_nodes_slow(draft.now);
+        let is_alone =
+            self.is_free(WORKLOAD) && (is_slow || !is_tour && draft.sampler.chance(ALONE));
         let are_rivals = |one: &str, other: &str| {
             draft
                 .abilities
@@ -209,7 +211,10 @@ impl Swarm {
         let rate = draft
             .sampler
             .one("rate", if is_tour { &RATES[1..2] } else { &RATES });
-        let rate = rate.unwrap_or_default().max(FEWEST * all.len());
+        let rate = rate
+            .filter(|_| !is_slow)
+            .unwrap_or_default()
+            .max(FEWEST * all.len());
         self.put(&mut draft.layers, "run.rate", format!("{rate}/s"))?;
         self.put(
             &mut draft.layers,

@@ -84,6 +84,8 @@ pub(super) struct Situation<'a> {
     pub(super) strikes_several: bool,
     /// Whether a single server will not do, even if the target refuses all else.
     pub(super) needs_several: bool,
+    /// Whether the first cluster has ended without a verdict, before any fault.
+    pub(super) first_gave_up: bool,
 }
 
 /// The symptoms that may be of a known bug.
@@ -238,6 +240,11 @@ impl Swarm {
             survey: Survey::default(),
             memory,
         })
+    }
+
+    /// Returns whether the nodes seem too slow for much load and short timers. In a lab, a hunt runs fewer clusters at once instead.
+    fn are_nodes_slow(&self, now: &Situation<'_>) -> bool {
+        now.first_gave_up && !self.config.nodes.has_own_lab()
     }
 
     /// Returns the size of the largest cluster, if the hunt may choose the size.

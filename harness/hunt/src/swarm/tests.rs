@@ -48,6 +48,7 @@ fn situation(exhausted: &BTreeSet<String>, is_first: bool) -> Situation<'_> {
         left: Duration::MAX,
         strikes_several: false,
         needs_several: false,
+        first_gave_up: false,
     }
 }
 
@@ -167,6 +168,36 @@ fn a_hunt_of_replication_takes_no_single_server() {
     assert!(refusal.message.contains("needs several nodes"), "{refusal}");
     now.needs_several = false;
     assert_eq!(swarm.draw(&mut sampler, &now).unwrap().nodes, 1);
+}
+
+#[cfg(feature = "usual")]
+#[test]
+fn hosts_get_little_load_and_their_usual_timers_once_the_first_cluster_has_given_up() {
+    let (none, tour) = (BTreeSet::new(), [tour::ALL.to_owned()]);
+    let drawn = |swarm: &Swarm, first_gave_up| {
+        let now = Situation {
+            tour: &tour,
+            first_gave_up,
+            ..situation(&none, true)
+        };
+        let plan = swarm.draw(&mut Sampler::new(Seed(7), Drawn::new()), &now);
+        let config = plan.unwrap().layers.config().unwrap();
+        let workloads = config.all_workloads().len();
+        (
+            workloads == 1,
+            config.run.rate.to_string(),
+            config.pace().is_some(),
+        )
+    };
+    let names = Value::from(vec!["n1", "n2", "n3"]);
+    let hosts = swarm(
+        "etcd",
+        &[("cluster.lab", Value::Null), ("cluster.nodes", names)],
+    );
+    let full = (false, "400/s".to_owned(), true);
+    assert_eq!(drawn(&hosts, false), full);
+    assert_eq!(drawn(&hosts, true), (true, "30/s".to_owned(), false));
+    assert_eq!(drawn(&swarm("etcd", &[]), true), full);
 }
 
 #[cfg(feature = "usual")]
