@@ -18,10 +18,10 @@ use serde::{Deserialize, Serialize};
 
 pub use self::{
     account::{Account, Unseen},
-    covered::Covered,
+    covered::{Covered, Feature, LeftOut},
     evidence::{Evidence, Requirement},
     filesystems::{Trial, Trials},
-    moments::Moments,
+    moments::{Moments, Strikes},
 };
 use crate::{
     across::{self, Ending, Files, Fingerprint, Overview, POLICY, bugs},
@@ -136,6 +136,9 @@ pub struct Cluster {
     /// The name of the workload.
     #[serde(default)]
     pub workload: String,
+    /// Those of its workloads that got no verdict, although the others did.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub undecided: BTreeSet<String>,
     /// How the run ended.
     pub verdict: Ending,
     /// The findings, the doubts or the error, in a few words.
@@ -200,8 +203,8 @@ pub enum Standing {
     Documented,
 }
 
-/// For each moment and each way of striking: how often the fault struck, and how often the moment did not come.
-pub type Map = BTreeMap<String, BTreeMap<String, (u64, u64)>>;
+/// What was tried at each moment, in each way of striking.
+pub type Map = BTreeMap<String, BTreeMap<String, Strikes>>;
 
 /// For some entries of a hunt, the id of the bug to which they belong.
 pub type Aliases = BTreeMap<Fingerprint, Fingerprint>;
@@ -308,7 +311,7 @@ impl Hunt {
             faults + &self.among_faults(),
         ];
         if !map.is_empty() {
-            let mut part = Moments::of_map(map).words();
+            let mut part = Moments::of(map).words();
             let quiet = self.seconds - self.discoveries.values().copied().fold(0.0, f64::max);
             if quiet >= 120.0 {
                 part.push_str(&format!(", none new for {}", clock(quiet)));
@@ -412,7 +415,7 @@ pub fn clock(seconds: f64) -> String {
 struct Row<'a> {
     moment: &'a str,
     bug: Option<&'a Bug>,
-    cells: Vec<Option<(u64, u64)>>,
+    cells: Vec<Option<Strikes>>,
 }
 
 #[derive(Template)]
@@ -502,7 +505,7 @@ impl Page<'_> {
             (self.h.clusters.len().to_string(), "clusters".to_owned()),
             (self.h.faults().to_string(), faults),
         ];
-        let moments = Moments::of_map(self.map).tiles().into_iter();
+        let moments = Moments::of(self.map).tiles().into_iter();
         tiles.extend(moments.map(|(number, what)| (number, what.to_owned())));
         tiles
     }

@@ -94,8 +94,8 @@ pub struct Occurrence {
     pub had: Vec<Need>,
     /// The kinds of fault that came only after its first wrong answer.
     pub late: Vec<Kind>,
-    /// Whether a node fails at its own data again and again. A slow machine does not explain that.
-    pub is_stuck: bool,
+    /// Whether a node has lost something, or fails at its own data again and again. A slow machine does not explain that.
+    pub is_permanent: bool,
 }
 
 impl Cause {

@@ -55,12 +55,16 @@ pub(super) fn add(covered: &mut Covered, plan: &Plan, outcome: &Outcome) {
         }
         match entry.state {
             _ if account.get(sort, name).is_none() => {}
-            State::Done if !is_judged => account.report(
-                sort,
-                name,
-                State::Missed,
-                "only in clusters without a verdict",
-            ),
+            State::Done
+                if !is_judged || sort == Sort::Workload && outcome.undecided.contains(name) =>
+            {
+                account.report(
+                    sort,
+                    name,
+                    State::Missed,
+                    "only in clusters without a verdict",
+                )
+            }
             // A finding, which the baseline may accept, ends its run early.
             State::Missed if is_judged && sort == Sort::Step => {
                 account.report(sort, name, State::Untried, &entry.why)

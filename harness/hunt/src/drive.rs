@@ -47,11 +47,15 @@ const FOLDER: &str = "hunt";
 const MOST_BROKEN_RUNS: usize = 6;
 /// The shortest workload for which a cluster is started.
 const SHORTEST: Duration = Duration::from_secs(3);
-/// The least and the most time that a run may take beyond the budget. In between, it is a tenth of the budget. After half of it, the run is
-/// interrupted, and checks what it has. After all of it, it only heals, unless its nodes end with it.
-const GRACE: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(120));
-/// The time in which such a run removes its nodes, if no healing keeps it.
-const LEAVING: Duration = Duration::from_secs(3);
+/// When a run gets each of its interrupts at the latest, after the budget and a tenth of it. After the first, it checks what it has. After
+/// the second, it only heals. The third ends it, if its nodes end with it.
+const INTERRUPTS: [Duration; 3] = [
+    Duration::from_secs(2),
+    Duration::from_secs(5),
+    Duration::from_secs(6),
+];
+/// The most time that a run gets for its check if it is interrupted earlier.
+const CHECKING: Duration = Duration::from_secs(30);
 /// The number of clusters that are chosen for the evidence of a pass, if a quarter of the budget has brought none.
 const MOST_EVIDENCE_CLUSTERS: u32 = 3;
 /// The time over which idle processors are counted.
@@ -101,8 +105,8 @@ struct HuntState {
     examining: Duration,
     /// The bugs that are shrunk when the search has ended.
     waiting: Vec<Task>,
-    /// The time of the hunt at which that must end. It is set when the first of them is taken.
-    closing: Option<Duration>,
+    /// Whether the first of them has been taken.
+    is_closing: bool,
     /// The number of earlier bugs that jobs have begun to try, and of those that they are trying now.
     retried: usize,
     retrying: usize,
@@ -220,23 +224,23 @@ impl Hunter<'_> {
         let until = match shares {
             true => budget.min(self.began.elapsed() + self.state().tally.crashing.left(budget)),
             // An interrupt would cost a live cluster its final reads, and with them its verdict.
-            false if plan.crashes.is_none() => budget + self.grace() / 2,
+            false if plan.crashes.is_none() => Duration::MAX,
             false => budget,
         };
         let mut outcome = self.run(job, (&plan.layers, plan.seed), until, &is_needless)?;
+        outcome.pass_in_part();
         if shares {
-            let (mut state, seconds) = (
-                self.state(),
-                outcome.crashes.as_ref().map_or(0.0, |it| it.seconds),
-            );
+            let states = (outcome.crashes.as_ref())
+                .map(|it| (it.tried, Duration::from_secs_f64(it.seconds)));
+            let mut state = self.state();
             state
                 .tally
                 .crashing
-                .add(outcome.took, Duration::from_secs_f64(seconds));
+                .add(outcome.took, states.unwrap_or_default());
             state.room.yields = false;
             if outcome.is_interrupted() && self.began.elapsed() >= until {
                 self.screen
-                    .note("         crash states have used up their third of the budget");
+                    .note("         crash states have used up their share of the budget");
             }
         }
         // What the run has found counts, even if the hunt cannot go on.
@@ -286,7 +290,10 @@ impl Hunter<'_> {
             false => tally.crashing.due(elapsed, budget),
         };
         record::write(&self.memory, &json!(tally.memory).to_string())?;
-        let covered = tally.record.hunt.covered.as_ref();
+        let (covered, is_late) = (
+            tally.record.hunt.covered.as_ref(),
+            elapsed >= crate::tour::LATE,
+        );
         let now = Situation {
             version: tally.record.hunt.version.as_deref(),
             avoid: &tally.avoid(),
@@ -311,7 +318,11 @@ impl Hunter<'_> {
                 .is_some_and(|it| it.verdict == Ending::Unknown && it.faults == 0),
             left: longest,
             tour: &covered.map(|it| tally.tour.due(it)).unwrap_or_default(),
-            missing: &covered.map(|it| tally.tour.missing(it)).unwrap_or_default(),
+            missing: &covered
+                .map(|it| tally.tour.missing(it, is_late))
+                .unwrap_or_default(),
+            is_late,
+            has_unstruck: tally.memory.moments.is_empty() || tally.memory.has_unstruck(),
         };
         let plan = self.swarm.draw(&mut tally.sampler, &now)?;
         tally.tour.begin(&plan);
@@ -337,18 +348,19 @@ impl Hunter<'_> {
         until: Duration,
         needless: &dyn Fn() -> bool,
     ) -> Result<Outcome, Failure> {
-        let (grace, until) = (self.grace() / 2, std::cell::Cell::new(until));
+        let [first, second, third] = INTERRUPTS.map(|it| self.closing() + it);
+        let until = std::cell::Cell::new(until.min(first));
         let interrupts = || {
             let now = self.began.elapsed();
             if needless() {
                 until.set(until.get().min(now));
             }
             let once = self.signals.exit().is_some() || now >= until.get();
-            let is_late = |more| {
-                now > until.get().max(self.terms.budget.min(until.get() + grace)) + grace + more
-            };
-            let late = is_late(Duration::ZERO) || self.signals.heal_only().is_stopped();
-            u32::from(once) + u32::from(late) + u32::from(self.disposable && is_late(LEAVING))
+            let second_at = second.min(until.get() + CHECKING);
+            let late = now >= second_at || self.signals.heal_only().is_stopped();
+            u32::from(once)
+                + u32::from(late)
+                + u32::from(self.disposable && now >= second_at + (third - second))
         };
         let name = format!("job {}", job + 1);
         let outcome = launch::run(
@@ -620,10 +632,6 @@ impl Hunter<'_> {
 
     fn doing(&self, job: usize, what: String) {
         self.state().doing[job] = what;
-    }
-
-    fn grace(&self) -> Duration {
-        (self.terms.budget / 10).clamp(GRACE.0, GRACE.1)
     }
 
     fn left(&self) -> Duration {

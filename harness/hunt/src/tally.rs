@@ -4,24 +4,28 @@ mod counts;
 mod filing;
 #[cfg(test)]
 mod tests;
+mod triggers;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
 
-use checkers::health::{CRASHED, DIVERGED};
+use checkers::health::CRASHED;
 use chrono::NaiveDate;
 use exit::Exit;
-use nemesis::{Coverage, Kind};
+use nemesis::Coverage;
 use reports::{
     across::{Ending, Fingerprint},
-    hunt::{Lead, Standing},
+    hunt::{Bug, Feature, Lead, Standing},
 };
 use store::publish::baseline;
 
 pub(super) use self::filing::Suspect;
-use self::filing::{Filed, Notes};
+use self::{
+    filing::{Filed, Notes},
+    triggers::{Observation, Sign},
+};
 use super::{
     earlier::Earlier,
     record::{Record, path_of},
@@ -59,11 +63,11 @@ pub(super) struct Tally {
     pub(super) earlier: Vec<Earlier>,
     /// The workloads whose histories alone have shown a bug.
     violated: BTreeSet<String>,
-    /// See [`Known::suspects`].
-    suspects: BTreeMap<&'static str, i32>,
+    /// What each live cluster had, and what it showed.
+    observations: Vec<Observation>,
     /// The workloads that have run.
     proven: BTreeSet<&'static str>,
-    /// See [`Known::doubts`].
+    /// See [`KnownSymptoms::doubts`].
     doubts: BTreeMap<&'static str, u32>,
     pub(super) tour: Tour,
     notes: BTreeMap<Fingerprint, Notes>,
@@ -96,7 +100,7 @@ impl Tally {
             episode: Duration::ZERO,
             earlier: Vec::new(),
             violated: BTreeSet::new(),
-            suspects: BTreeMap::new(),
+            observations: Vec::new(),
             proven: BTreeSet::new(),
             doubts: BTreeMap::new(),
             tour: Tour::default(),
@@ -128,14 +132,13 @@ impl Tally {
         let needs = causes
             .filter(|it| it.needs.len() <= NEEDS)
             .flat_map(|it| &it.needs);
-        let chores = needs.clone().filter(|it| it.fault == Kind::Maintenance);
+        let left_out = self.record.hunt.covered.iter().flat_map(|it| &it.left_out);
         KnownSymptoms {
             is_any: self.accepts_any(),
             crashes: bugs.iter().any(|bug| bug.code == CRASHED),
             workloads: self.violated.clone(),
             faults: needs.map(|it| it.fault).collect(),
-            chores: chores.map(|it| it.how.clone()).collect(),
-            suspects: self.suspects.clone(),
+            left_out: left_out.map(|it| it.feature.clone()).collect(),
             doubts: self.doubts.clone(),
         }
     }
@@ -168,9 +171,9 @@ impl Tally {
             return (Vec::new(), has_new_lead);
         }
         self.note_start(plan, outcome);
-        self.blame(plan, outcome);
         let (symptoms, ended) = (outcome.symptoms.iter(), began + outcome.took.as_secs_f64());
         let filed = Vec::from_iter(symptoms.map(|it| self.file(it, plan, ended, outcome)));
+        self.observe(plan, outcome, &filed);
         self.add_evidence(plan, outcome);
         let keep = has_new_lead || self.is_worth_keeping(outcome, &filed);
         let cluster = counts::cluster(plan, began, outcome, keep);
@@ -178,22 +181,34 @@ impl Tally {
         (filed, keep)
     }
 
-    /// Notes which workloads a finding speaks against. The calls of one workload can damage the data of all, so damage that several
-    /// see does not tell whose they were. The mixes that have it and those that pass do.
-    fn blame(&mut self, plan: &Plan, outcome: &Outcome) {
-        let witnesses = BTreeSet::from_iter(outcome.symptoms.iter().flat_map(|it| &it.workloads));
-        let has_diverged = outcome
-            .symptoms
-            .iter()
-            .any(|it| it.finding.code == DIVERGED);
-        let change = match plan.workloads.len() > 1 && (witnesses.len() > 1 || has_diverged) {
-            true => 1,
-            false => -i32::from(outcome.verdict == Ending::Pass && plan.crashes.is_none()),
-        };
+    /// Notes which bugs a live cluster has shown with its features, and decides anew what the next ones do without.
+    fn observe(&mut self, plan: &Plan, outcome: &Outcome, filed: &[Filed]) {
+        let own = outcome.symptoms.iter().filter(|it| !it.is_widespread());
         self.violated
-            .extend(witnesses.into_iter().filter(|_| change < 1).cloned());
-        (plan.workloads.iter()).for_each(|it| *self.suspects.entry(it).or_default() += change);
-        self.suspects.retain(|_, it| *it > 0);
+            .extend(own.flat_map(|it| it.workloads.clone()));
+        if !outcome.verdict.has_verdict() || plan.crashes.is_some() || !plan.is_drawn() {
+            return;
+        }
+        let mut signs = BTreeMap::new();
+        for (symptom, Filed { bug, .. }) in outcome.symptoms.iter().zip(filed) {
+            let is_bug = |it: &Bug| matches!(it.standing, Standing::New | Standing::Known);
+            // To avoid a moment costs less than to do without a feature.
+            if self.record.bug(bug).is_some_and(is_bug)
+                && symptom.moments(&outcome.moments).is_empty()
+            {
+                let sign = match symptom.is_widespread() {
+                    true => Sign::Widespread,
+                    false => Sign::Symptom(symptom.id.clone()),
+                };
+                signs.insert(sign, (bug.clone(), symptom.workloads.clone()));
+            }
+        }
+        let mut features = plan.features.clone();
+        features.retain(|it| !matches!(it, Feature::Chore(name) if !outcome.chores.contains(name)));
+        self.observations.push(Observation { features, signs });
+        if let Some(covered) = &mut self.record.hunt.covered {
+            covered.left_out = triggers::left_out(&self.observations);
+        }
     }
 
     /// Adds the leads of a run to their groups. Returns true if the run is the example of a group.

@@ -1,6 +1,6 @@
 //! Keeps track of the tour, which may take several clusters, and of the kinds of fault that have not come since.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use nemesis::Kind;
 use reports::hunt::Covered;
@@ -12,6 +12,9 @@ use crate::repeat::outcome::Outcome;
 pub(super) const ALL: &str = "all";
 /// The number of clusters that may fail to get further with the tour, or to strike with a kind of fault, before it is given up.
 const TRIES: u32 = 3;
+
+/// The time of a hunt after which each safe kind of fault is overdue.
+pub(super) const LATE: Duration = Duration::from_mins(5);
 
 /// The state of the tour. What is left of it is in the hunt's [`Covered`].
 #[derive(Default)]
@@ -35,12 +38,12 @@ impl Tour {
             .unwrap_or_default()
     }
 
-    /// Returns the kinds of fault that have not struck although the tour has ended, those first that were offered least.
-    pub(super) fn missing(&self, covered: &Covered) -> Vec<Kind> {
+    /// Returns the kinds of fault that have not struck although the tour has ended or the hunt `is_late`, those first that were offered least.
+    pub(super) fn missing(&self, covered: &Covered, is_late: bool) -> Vec<Kind> {
         let offered = |kind: &Kind| self.offered.get(kind).copied().unwrap_or_default();
         let mut kinds = Kind::ALL.to_vec();
         kinds.retain(|it| {
-            !self.is_open(covered)
+            (is_late || !self.is_open(covered))
                 && !covered.strikes.contains_key(it.word())
                 && offered(it) < TRIES
         });

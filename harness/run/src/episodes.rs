@@ -26,6 +26,7 @@ use nemesis::{
 use super::{
     context::RunContext,
     heal::seen,
+    monitor::CATCH_UP_TIME,
     overload::Waits,
     story::{Clients, StepCalls},
 };
@@ -37,6 +38,9 @@ const DEGRADED_WAIT: Duration = Duration::from_secs(2);
 const AT_ONCE: Duration = Duration::from_millis(200);
 /// The least and the most that then stands for the time of one.
 const HANG: (Duration, Duration) = (Duration::from_millis(500), Duration::from_millis(1500));
+
+/// How long the nodes get to meet at one position after an episode, and after one that has restarted a node.
+const MEETING: (Duration, Duration) = (Duration::from_millis(100), CATCH_UP_TIME);
 
 /// The time between two looks for an answer.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
@@ -583,9 +587,8 @@ impl<'a> StoryRun<'a> {
             return Some(Obstacle::Read(node));
         }
         let all = monitor.cluster.nodes();
-        // A server that refuses reads, or gets none, does not show by them that it is back.
-        let is_due = (!self.all_read || monitor.cluster.members().len() < all.len())
-            && self.interpreter.has_restarted()
+        // What a restart has damaged, the next episode might repair. Reads show neither that, nor the state of a node that gets none.
+        let is_due = self.interpreter.has_restarted()
             && self.interpreter.links().is_none()
             && nodes.len() == all.len();
         if all
@@ -599,13 +602,26 @@ impl<'a> StoryRun<'a> {
         {
             return Some(Obstacle::Health);
         }
-        self.context
-            .at_rest(|| self.lack_of_data(nodes, began, within))
+        self.context.at_rest(|| {
+            let meeting = if is_due { MEETING.1 } else { MEETING.0 };
+            self.lack_of_data(nodes, (began, within), meeting)
+                .or_else(|| {
+                    let differs = is_due
+                        && monitor.catalogues_differ(self.context.settle, &self.context.enough);
+                    differs.then_some(Obstacle::Equality)
+                })
+        })
     }
 
-    /// Waits for the digests of these nodes, until `within` after the time at which the wait for the cluster `began`.
-    fn lack_of_data(&self, nodes: &[usize], began: Instant, within: Duration) -> Option<Obstacle> {
-        let monitor = &self.context.monitor;
+    /// Waits for the digests of these nodes, until `within` after the time at which the wait for the cluster `began`. Nodes that all move get
+    /// the time `meeting` to stand at one position, where alone they can be compared.
+    fn lack_of_data(
+        &self,
+        nodes: &[usize],
+        (began, within): (Instant, Duration),
+        meeting: Duration,
+    ) -> Option<Obstacle> {
+        let (monitor, asked) = (&self.context.monitor, Instant::now());
         let (all, mut first) = (monitor.cluster.nodes(), None);
         loop {
             let digests = match monitor.system.replicas()?.digests(&monitor.cluster) {
@@ -639,9 +655,15 @@ impl<'a> StoryRun<'a> {
                     one.node == all[**at].name && first.contains(one) && is_usual(ahead)
                 })
             };
-            let behind = *nodes.iter().find(is_behind)?;
-            if began.elapsed() >= within || self.context.enough.is_stopped() {
-                return Some(Obstacle::Data(behind));
+            let is_stopped = self.context.enough.is_stopped();
+            match nodes.iter().find(is_behind) {
+                Some(behind) if began.elapsed() >= within || is_stopped => {
+                    return Some(Obstacle::Data(*behind));
+                }
+                None if monitor.have_met(&digests) || asked.elapsed() >= meeting || is_stopped => {
+                    return None;
+                }
+                _ => {}
             }
             std::thread::sleep((began.elapsed() / 4).clamp(RETRY_PAUSE.0, RETRY_PAUSE.1));
         }

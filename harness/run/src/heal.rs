@@ -380,6 +380,7 @@ impl Recovering {
             let waits = may_be_late.then(|| waits.unwrap_or_else(|| Waits::begin(monitor)));
             Unwell {
                 overload: waits.and_then(|waits| waits.overload(monitor)),
+                is_loss: !may_be_late,
                 ..seen(monitor, &node.unwrap_or(&nodes[0]).name, &answer)
             }
         });

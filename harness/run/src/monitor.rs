@@ -35,7 +35,7 @@ const LAST_BYTES: u64 = 1 << 20;
 /// The time between two requests for digests.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 /// How long the nodes get to reach the same position in the midst of a run.
-const CATCH_UP_TIME: Duration = Duration::from_millis(600);
+pub(super) const CATCH_UP_TIME: Duration = Duration::from_millis(600);
 /// How often in a row digests must differ to count as different, or cover only some nodes to count as complete.
 const ROUNDS: u32 = 3;
 /// The reason why nothing was compared if no difference has stayed.
@@ -303,11 +303,34 @@ impl NodeMonitor {
     /// Returns whether nodes at the same position have different data, and records that. A later fault might repair it. No client
     /// may write meanwhile.
     pub(super) fn differs(&self, stop: &StopToken) -> bool {
-        let digests = self.digests(CATCH_UP_TIME, false, stop);
-        let differing = digests.filter(|it| !health::differing(&it.digests).is_empty());
+        self.records_difference(self.digests(CATCH_UP_TIME, false, stop))
+    }
+
+    /// Does the same for the nodes' catalogues, in a system that may take the time `settle` to recover.
+    pub(super) fn catalogues_differ(&self, settle: Duration, stop: &StopToken) -> bool {
+        self.records_difference(self.catalogues(CATCH_UP_TIME, settle, stop))
+    }
+
+    fn records_difference(&self, answer: Option<Digests>) -> bool {
+        let differing = answer.filter(|it| !health::differing(&it.digests).is_empty());
         differing
             .map(|it| self.record(&Entry::Digests(it)))
             .is_some()
+    }
+
+    /// Returns whether all nodes that have digests have given them, at one position.
+    pub(super) fn have_met(&self, digests: &[Digest]) -> bool {
+        // A role may have no digests at all, as routers do.
+        let has_none = |group: &control::Group| {
+            !digests.is_empty() && digests.iter().all(|it| !group.has(&it.node))
+        };
+        let has_answered = |node: &Node| {
+            digests.iter().any(|it| it.node == node.name)
+                || (self.cluster.layout().group_of(&node.name)).is_some_and(has_none)
+        };
+        let nodes = self.cluster.nodes();
+        nodes.len() == 1
+            || (health::is_settled(digests) || digests.len() < 2) && nodes.iter().all(has_answered)
     }
 
     /// Asks the nodes for digests until they are at the same position or `within` has passed, and returns the last answer. A
@@ -412,18 +435,6 @@ impl NodeMonitor {
             } else {
                 u32::from(stable)
             };
-            // A role may have no digests at all, as routers do. Any other group without one is an error.
-            let has_none = |group: &control::Group| {
-                !digests.is_empty() && digests.iter().all(|it| !group.has(&it.node))
-            };
-            let whole = nodes.iter().all(|n| {
-                digests.iter().any(|d| d.node == n.name)
-                    || self
-                        .cluster
-                        .layout()
-                        .group_of(&n.name)
-                        .is_some_and(has_none)
-            });
             let mut positions: BTreeMap<String, Vec<String>> = BTreeMap::new();
             let lags = health::lags(&digests).into_iter();
             for (one, _) in lags.filter(|(one, _)| due.contains(&&one.node)) {
@@ -447,7 +458,9 @@ impl NodeMonitor {
                     };
             // After the time limit, a difference still gets its rounds, so that one glimpse is never a finding.
             let late = Instant::now() >= until;
-            if rounds >= ROUNDS || differing.is_empty() && (late || settled && whole) {
+            if rounds >= ROUNDS
+                || differing.is_empty() && (late || settled && self.have_met(&digests))
+            {
                 break (digests, error);
             }
             // Answers may be slow, so a difference that stays is never given up.

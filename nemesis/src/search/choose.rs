@@ -8,6 +8,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
+    hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
     time::Duration,
 };
 
@@ -35,6 +36,8 @@ const QUEUE: usize = 64;
 const ALONE: f64 = 0.5;
 /// A cause is likely to bring a moment about if it has done so in this share of its episodes.
 const LIKELY: f64 = 0.2;
+/// The largest cost that a moment has only in one search.
+const BIAS: f64 = 4.0;
 /// The share of blind episodes in which all nodes lose power, if the faults allow that.
 const BLACKOUTS: f64 = 0.25;
 
@@ -140,6 +143,7 @@ pub(crate) struct Chooser {
     /// By how much the misses outnumber the strikes at moments that were hardly ever seen. It is high if the system's file names
     /// vary in a way that shapes do not hide, so that most such moments never come again.
     excess_misses: u64,
+    seed: u64,
     rng: Pcg64,
 }
 
@@ -181,6 +185,7 @@ impl Chooser {
             all: memory,
             queue: VecDeque::new(),
             excess_misses: 0,
+            seed,
             rng: Pcg64::seed_from_u64(seed),
         }
     }
@@ -283,6 +288,8 @@ impl Chooser {
             }
             tries.struck += 1;
             tries.single += u64::from(self.cluster.nodes == 1);
+            let is_on_all = strike.injection.fault.aims() == [Aim::All.write()];
+            tries.on_all += u64::from(is_on_all && self.cluster.nodes > 1);
             covered
                 .after
                 .extend(causes.last().map(|cause| ((*cause).to_owned(), 1)));
@@ -409,6 +416,13 @@ impl Chooser {
         })
     }
 
+    /// Returns a cost that a moment has only in this search. Searches that begin at once with the same memory then strike different moments.
+    fn bias(&self, cue: &Cue) -> f64 {
+        let hash =
+            BuildHasherDefault::<DefaultHasher>::default().hash_one((self.seed, cue.moment()));
+        BIAS * f64::from(self.options.memory.is_some()) * hash as f64 / u64::MAX as f64
+    }
+
     /// Returns the way to try next at a moment, and its cost. With `crashes`, it is a crash.
     fn cheapest_way(
         &self,
@@ -425,7 +439,7 @@ impl Chooser {
         let ways = self.ways.iter().filter(|way| !crashes || way.crashes());
         let ways = ways.filter_map(|way| {
             let cost = costs.pair(cue, covered, way)?;
-            Some((cost + doubt + rng.random::<f64>(), way))
+            Some((cost + doubt + self.bias(cue) + rng.random::<f64>(), way))
         });
         ways.min_by(|a, b| a.0.total_cmp(&b.0))
     }
@@ -498,9 +512,18 @@ impl Chooser {
         }
         // A crash of all nodes has its turn early.
         self.crashes += u64::from(way.crashes());
-        let all = aims.iter().find(|aim| Aim::read(aim) == Aim::All);
-        let all = all.filter(|_| way.crashes() && self.crashes == 2);
-        let aim = all.or(aims.choose(&mut self.rng));
+        let tries = self.all.moments.get(&cue.moment()).map(Covered::tries);
+        let costs = Costs::of(&self.all, self.cluster.nodes);
+        let wants_all = match costs.reach(tries.unwrap_or_default()) {
+            (on_one, on_all) if on_one != on_all => Some(on_one),
+            _ => (self.crashes == 2).then_some(true),
+        };
+        let is_wanted =
+            |aim: &String| wants_all.filter(|_| way.crashes()) == Some(Aim::read(aim) == Aim::All);
+        if aims.iter().any(is_wanted) {
+            aims.retain(is_wanted);
+        }
+        let aim = aims.choose(&mut self.rng);
         let aim = aim.map_or(THERE, String::as_str);
         let at = match Aim::read(aim) {
             Aim::One | Aim::Minority => THERE,
@@ -551,10 +574,8 @@ impl Chooser {
     fn blind(&mut self) -> Opening {
         let names: Vec<String> = self.causes.iter().map(|cause| cause.name.clone()).collect();
         let all = Aim::All.write();
-        let blackout = self.causes.iter().find(|cause| {
-            let aims = cause.fault.aims();
-            cause.fault.kind() == Kind::LoseUnsynced && (aims.is_empty() || aims.contains(&all))
-        });
+        let blackout = (self.causes.iter())
+            .find(|cause| cause.fault.kind() == Kind::LoseUnsynced && cause.may_crash_all());
         if let Some(cause) = blackout
             .cloned()
             .filter(|_| self.rng.random_bool(BLACKOUTS))

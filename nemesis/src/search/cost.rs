@@ -2,12 +2,16 @@
 //! decides what it finds. The cheapest pair is tried next.
 //!
 //! Each strike raises the cost of its pair, and a little that of all moments of the same *kind of file*, which is the last part of a
-//! moment's path. So each kind of file is struck once before any is struck at all its operations and in all ways.
+//! moment's path. So each kind of file is struck once before any is struck at all its operations and in all ways. Each file
+//! operation is struck on one node and on all before any gets a third strike.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Coverage, Covered, Tries, ways::NamedFault};
 use crate::{Cue, moment::FileOp};
+
+/// The cost of a strike that is the second at its file operation. A third costs twice as much.
+const AGAIN: f64 = 8.0;
 
 /// What has been done with a kind of file, or with a log line.
 #[derive(Default)]
@@ -72,6 +76,15 @@ impl<'a> Costs<'a> {
         tries.struck.saturating_sub(ignored)
     }
 
+    /// Returns whether a moment has been struck on one node, and whether on all.
+    pub(super) fn reach(&self, tries: Tries) -> (bool, bool) {
+        let struck = self.struck(tries);
+        match self.has_peers {
+            true => (struck > tries.on_all, tries.on_all > 0),
+            false => (struck > 0, struck > 0),
+        }
+    }
+
     /// Returns the cost of striking at a moment in a way, or `None` if that would show nothing that another way does not.
     pub(super) fn pair(&self, cue: &Cue, covered: &Covered, way: &NamedFault) -> Option<f64> {
         let family = self.families.get(&family(cue))?;
@@ -92,11 +105,19 @@ impl<'a> Costs<'a> {
             Some(FileOp::Remove | FileOp::Sync) => 0.5,
             Some(FileOp::Create | FileOp::Truncate | FileOp::Write) => 1.0,
         };
+        let again = match self.reach(all) {
+            _ if cue.file.is_none() => 0.0,
+            (false, false) => 0.0,
+            (false, true) => AGAIN,
+            (true, false) if way.may_crash_all() => AGAIN,
+            (true, _) => 2.0 * AGAIN,
+        };
         let moment = usual
+            + again
             + step
             + if family.is_scratch() { 6.0 } else { 0.0 }
             + if cue.phase.is_some() { 1.5 } else { 0.0 }
-            + family.struck.values().sum::<u64>() as f64
+            + (family.struck.values().sum::<u64>() as f64).min(AGAIN / 2.0)
             + self.struck(all) as f64
             // A moment that does not come is put off in all ways, and faster than strikes raise the cost of the others.
             + 4.0 * (all.not_reached.saturating_sub(all.struck) as f64).powi(2);

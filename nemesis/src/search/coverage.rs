@@ -6,6 +6,11 @@ use std::{collections::BTreeMap, io, path::Path};
 use history::{Nanos, fault::FaultId};
 use serde::{Deserialize, Serialize};
 
+use crate::Cue;
+
+/// By how much the vain waits for a moment outnumber its strikes when it no longer counts as one that can be struck.
+const GIVEN_UP: u64 = 2;
+
 /// What one search, or several, have seen and tried.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -48,6 +53,8 @@ pub struct Tries {
     pub struck: u64,
     /// How many of those strikes hit a server without peers. They say nothing about replication.
     pub(crate) single: u64,
+    /// How many hit all nodes of a larger cluster at once.
+    pub on_all: u64,
     /// How often the moment did not come while the fault waited for it.
     pub not_reached: u64,
 }
@@ -94,9 +101,21 @@ impl Coverage {
                 let sum = ours.ways.entry(way.clone()).or_default();
                 sum.struck += tries.struck;
                 sum.single += tries.single;
+                sum.on_all += tries.on_all;
                 sum.not_reached += tries.not_reached;
             }
         }
+    }
+
+    /// Returns whether a file operation that was seen still lacks its strike on one node, or on all.
+    pub fn has_unstruck(&self) -> bool {
+        let mut files =
+            (self.moments.iter()).filter(|it| Cue::of(it.0).is_some_and(|it| it.file.is_some()));
+        files.any(|(_, covered)| {
+            let tries = covered.tries();
+            let lacks = tries.on_all == 0 || tries.struck == tries.on_all + tries.single;
+            lacks && tries.not_reached < tries.struck + GIVEN_UP
+        })
     }
 
     /// Returns the last episode with a fault that began at or before this time, such as the end of a finding.
@@ -112,6 +131,7 @@ impl Covered {
         Tries {
             struck: self.ways.values().map(|tries| tries.struck).sum(),
             single: self.ways.values().map(|tries| tries.single).sum(),
+            on_all: self.ways.values().map(|tries| tries.on_all).sum(),
             not_reached: self.ways.values().map(|tries| tries.not_reached).sum(),
         }
     }

@@ -135,6 +135,22 @@ fn every_moment_is_struck_with_its_cause_and_one_that_does_not_come_is_put_off()
 }
 
 #[test]
+fn each_file_operation_is_soon_struck_on_one_node_and_on_all() {
+    for seed in 0..20 {
+        let coverage = plain("kill,lose-unsynced,disk,maintenance", 30, seed).1;
+        for moment in [WAL, SNAPSHOT, REPLAY] {
+            let tries = coverage.moments[moment].tries();
+            assert!(
+                (1..tries.struck).contains(&tries.on_all),
+                "{seed}: {moment}: {tries:?}"
+            );
+        }
+    }
+    assert!(plain("kill", 2, 0).1.has_unstruck());
+    assert!(!plain("kill,maintenance", 60, 0).1.has_unstruck());
+}
+
+#[test]
 fn names_that_never_come_again_do_not_use_up_the_search() {
     let cluster = ClusterFacts {
         nodes: 1,

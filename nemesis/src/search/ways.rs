@@ -6,8 +6,8 @@ use std::time::Duration;
 use files::duration::TimeRange;
 
 use crate::{
-    Cue, Disk, FaultSpec, Faults, Kind, LoseUnsynced, Maintenance, Survive, TrackSpec, Trouble,
-    moment::FileOp,
+    Aim, Cue, Disk, FaultSpec, Faults, Kind, LoseUnsynced, Maintenance, Place as _, Survive,
+    TrackSpec, Trouble, moment::FileOp,
 };
 
 /// The cause that is no fault: the clients' calls and the passing of time.
@@ -56,6 +56,12 @@ impl NamedFault {
     /// Returns whether the fault ends processes at once, without warning them.
     pub(super) fn crashes(&self) -> bool {
         matches!(self.fault.kind(), Kind::Kill | Kind::LoseUnsynced)
+    }
+
+    /// Returns whether the fault may crash all nodes at once.
+    pub(super) fn may_crash_all(&self) -> bool {
+        let aims = self.fault.aims();
+        self.crashes() && (aims.is_empty() || aims.iter().any(|it| Aim::read(it) == Aim::All))
     }
 
     pub(super) fn is_one_error(&self) -> bool {

@@ -294,7 +294,7 @@ impl EpisodeGenerator {
                 3
             }
             Tactic::Behind if elects => 2,
-            Tactic::Moment if elects || self.available.nodes.len() == 1 => 3,
+            Tactic::Moment if self.available.nodes.len() == 1 => 3,
             // The third node of these may then have any of the other roles.
             Tactic::Stale | Tactic::Rejoin if self.available.groups.len() > 1 => 3,
             Tactic::Commits if self.has_several_leaders => 24,

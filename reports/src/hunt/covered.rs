@@ -1,6 +1,9 @@
 //! Says what a hunt has covered, and what it has never tried. Only clusters with a verdict count, and only faults that were verified.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -8,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::{Evidence, Hunt, Map, Moments, Standing};
 use crate::{
     account::{Account, by_reason},
+    across::Fingerprint,
     escape::{PROSE, inert},
     number::{count, grouped},
     together::AND,
@@ -58,6 +62,45 @@ pub struct Covered {
     /// The warnings that are no leads, by their codes. The texts are those of the first run that had the code.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub warnings: BTreeMap<String, String>,
+    /// What the last clusters did without, because a bug seemed to need it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub left_out: Vec<LeftOut>,
+}
+
+/// A part of the load that a cluster can do without.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Feature {
+    /// A kind of call.
+    Call {
+        /// Its workload.
+        workload: String,
+        /// Its name.
+        name: String,
+    },
+    /// An admin operation.
+    Chore(String),
+    /// A workload.
+    Workload(String),
+}
+
+impl fmt::Display for Feature {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Call { workload, name } => write!(f, "the call {name} of {workload}"),
+            Self::Chore(name) => write!(f, "the admin operation {name}"),
+            Self::Workload(name) => write!(f, "the workload {name}"),
+        }
+    }
+}
+
+/// A feature that a hunt has left out.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LeftOut {
+    /// The feature.
+    pub feature: Feature,
+    /// The bug that seemed to need it.
+    pub bug: Fingerprint,
 }
 
 impl Covered {
@@ -110,6 +153,10 @@ impl Covered {
         }
         self.account.add(&other.account);
         self.warnings.extend(other.warnings.clone());
+        for it in &other.left_out {
+            self.left_out
+                .extend((!self.left_out.contains(it)).then(|| it.clone()));
+        }
         self.calls += other.calls;
         self.states += other.states;
         self.kinds_of_states.extend(other.kinds_of_states.clone());
@@ -133,7 +180,11 @@ impl Hunt {
             return Vec::new();
         };
         let judged = self.clusters.iter().filter(|it| it.verdict.has_verdict());
-        let judged = BTreeSet::from_iter(judged.flat_map(|it| it.workload.split(AND)));
+        let judged = BTreeSet::from_iter(judged.flat_map(|it| {
+            it.workload
+                .split(AND)
+                .filter(|name| !it.undecided.contains(*name))
+        }));
         let tried = BTreeSet::from_iter(self.clusters.iter().flat_map(|it| it.workload.split(AND)));
         let mut workloads = tried.clone();
         workloads.extend(covered.workloads.iter().map(String::as_str));
@@ -164,7 +215,7 @@ impl Hunt {
         let never = [
             named("workloads: ", workloads.difference(&tried), ""),
             named("faults: ", &(&kinds - &injected) - &verified, ""),
-            Moments::of_map(map).spared(),
+            Moments::of(map).spared(),
             named("of the tour: ", covered.tour.iter().flatten(), ""),
         ];
         let in_vain = [
@@ -183,6 +234,12 @@ impl Hunt {
         });
         let impossible = Vec::from_iter(impossible);
         let exhausted = [named("the crash states of ", &covered.exhausted, "")];
+        let left_out = covered.left_out.iter().map(|it| {
+            // The entry may have been joined with another since.
+            let bug = self.bugs.iter().find(|bug| bug.also.contains(&it.bug));
+            format!("{}, for {}", it.feature, bug.map_or(&it.bug, |bug| &bug.id))
+        });
+        let left_out = Vec::from_iter(left_out);
         let (lacks, meets) = match self.count(Standing::New) {
             0 => (self.lacks(), self.meets()),
             _ => Default::default(),
@@ -198,6 +255,7 @@ impl Hunt {
             ("evidence", &meets[..]),
             ("covered", &done[..]),
             ("exhausted", &exhausted[..]),
+            ("left out", &left_out[..]),
             ("no verdict on", &in_vain[..]),
             ("never tried", &never[..]),
         ];
@@ -234,6 +292,7 @@ mod tests {
             seconds: 1.0,
             what: String::new(),
             workload: workload.to_owned(),
+            undecided: BTreeSet::new(),
             verdict,
             why: String::new(),
             faults: 2,

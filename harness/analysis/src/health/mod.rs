@@ -248,6 +248,9 @@ pub struct Unwell {
     pub also_said: Vec<LastWords>,
     /// The lack of processor time in words, if it is so great that it may be the cause.
     pub overload: Option<String>,
+    /// Whether the health check has found something gone for good.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_loss: bool,
 }
 
 impl Unwell {

@@ -162,9 +162,9 @@ impl Hunter<'_> {
         let Some(alone) = whole.only(cause)? else {
             return Ok(untried);
         };
-        let until = match suspect.is_accepted {
-            true => self.terms.budget + self.overtime(),
-            false => self.state().closing.unwrap_or(self.terms.budget),
+        let until = match suspect.is_accepted || self.state().is_closing {
+            true => self.closing(),
+            false => self.terms.budget,
         };
         let answer = try_conditions(&alone, whole, if is_state { 1 } else { most }, |replay| {
             let (tried, runs) = self.attempt(job, replay, until)?;

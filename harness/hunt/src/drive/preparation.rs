@@ -181,7 +181,7 @@ impl<'a> Preparation<'a> {
             evidence_clusters: 0,
             examining: Duration::ZERO,
             waiting: Vec::new(),
-            closing: None,
+            is_closing: false,
             retried: 0,
             retrying: 0,
             tried_out,

@@ -22,20 +22,23 @@ use crate::{
 /// Confirming bugs gets one part in so many of the budget while the search lasts. Finding their causes gets the last such part, and
 /// may take as much beyond the budget.
 const EXAMINING: u32 = 10;
-/// The least time for the tries that decide whether a finding is an accepted bug, unless that is more than twice the budget.
+/// The time for the tries that decide whether a late finding is an accepted bug. They get at most a third of the budget.
 const LEAST: Duration = Duration::from_secs(90);
 /// No try of an earlier bug is begun after one part in so many of the budget.
 const RETRYING: u32 = 3;
 
 impl Hunter<'_> {
-    /// Returns the end of the budget that the search leaves to the bugs which wait for experiments.
+    /// Returns the end of the budget that the search leaves to experiments.
     pub(super) fn reserved(&self, state: &HuntState) -> Duration {
-        self.terms.budget / EXAMINING * u32::from(!state.waiting.is_empty())
+        let (budget, part) = (self.terms.budget, self.terms.budget / EXAMINING);
+        let for_accepted = LEAST.saturating_sub(part).min(budget / 3);
+        (part * u32::from(!state.waiting.is_empty()))
+            .max(for_accepted * u32::from(state.tally.accepts_any()))
     }
 
-    /// Returns the time beyond the budget for the tries on which the verdict depends.
-    pub(super) fn overtime(&self) -> Duration {
-        (self.terms.budget / EXAMINING).max(LEAST.min(self.terms.budget * 2))
+    /// Returns the time of the hunt at which all experiments end.
+    pub(super) fn closing(&self) -> Duration {
+        self.terms.budget + self.terms.budget / EXAMINING
     }
 
     /// Makes a try, unless the user has stopped the hunt or its time `until` has come. Returns its runs, the one that was judged first.
@@ -182,8 +185,7 @@ impl Hunter<'_> {
         let mut waiting = std::mem::take(&mut state.waiting);
         let record = &state.tally.record;
         // Without time for a try, a bug that has its files would only be checked again.
-        let is_late =
-            now + state.tally.overhead >= self.terms.budget + self.terms.budget / EXAMINING;
+        let is_late = now + state.tally.overhead >= self.closing();
         waiting.retain(|it| !is_late || record.bug(&it.bug).is_some_and(|it| it.recipe.is_none()));
         waiting.retain(|task| {
             record
@@ -212,9 +214,8 @@ impl Hunter<'_> {
             .iter()
             .filter(|it| !is_below(it) && !it.symptom.seen.cause().first_start)
             .count();
-        let until = *state
-            .closing
-            .get_or_insert(self.terms.budget + self.terms.budget / EXAMINING);
+        let until = self.closing();
+        state.is_closing = true;
         let deadline = Instant::now() + until.saturating_sub(now) / (1 + rivals as u32 / 2);
         state.waiting = waiting;
         drop(state);

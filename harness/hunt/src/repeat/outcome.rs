@@ -21,8 +21,8 @@ use exit::{Exit, Failure};
 use history::{Nanos, fault::FaultSpan};
 use nemesis::{Coverage, story};
 use reports::{
-    FindingEntry, VerdictFile,
-    account::Account,
+    Conclusion, FindingEntry, VerdictFile,
+    account::{Account, Sort},
     across::{Ending, Fingerprint},
 };
 use runner::store::{RunDir, Store};
@@ -36,6 +36,15 @@ impl Outcome {
             && [Exit::Pass, Exit::Unknown]
                 .map(Exit::code)
                 .contains(&self.exit)
+    }
+
+    /// Takes the run for a pass of its other workloads, if only some have no verdict.
+    pub(crate) fn pass_in_part(&mut self) {
+        if !self.undecided.is_empty() {
+            (self.verdict, self.exit) = (Ending::Pass, Exit::Pass.code());
+            let names = Vec::from_iter(self.undecided.iter().cloned());
+            self.why = format!("no verdict on {}: {}", names.join(", "), self.why);
+        }
     }
 
     /// Returns whether the run is evidence. One with only accepted findings is none if it would be `unknown` without them.
@@ -67,6 +76,8 @@ pub(crate) struct Outcome {
     pub(crate) strikes: BTreeMap<String, u64>,
     /// How many of them hit only nodes that serve no clients.
     pub(crate) of_companions: u64,
+    /// The chores that were done.
+    pub(crate) chores: BTreeSet<String>,
     pub(crate) account: Account,
     pub(crate) calls: u64,
     /// For a pass, the kinds of fault that were verified, if they differ from those that were asked for.
@@ -78,6 +89,8 @@ pub(crate) struct Outcome {
     pub(crate) symptoms: Vec<Symptom>,
     /// Whether a check has come to no conclusion.
     pub(crate) has_open_check: bool,
+    /// The workloads without a verdict, if nothing else has kept the run from a pass, and another workload has passed.
+    pub(crate) undecided: BTreeSet<String>,
     /// The crash states that were tried.
     pub(crate) crashes: Option<Tally>,
 }
@@ -133,6 +146,8 @@ impl Outcome {
             kinds: BTreeSet::new(),
             strikes: BTreeMap::new(),
             of_companions: 0,
+            chores: BTreeSet::new(),
+            undecided: BTreeSet::new(),
             account: Account::default(),
             calls: 0,
             verified: ended.verified,
@@ -178,7 +193,7 @@ impl Outcome {
         outcome.has_open_check = verdict
             .checks
             .iter()
-            .any(|it| it.verdict == reports::Conclusion::Unknown);
+            .any(|it| it.verdict == Conclusion::Unknown);
         outcome.faults = verdict.faults.injected;
         let drawn = record.faults.iter().filter(|it| it.is_scheduled());
         let injected = drawn.clone().filter(|it| it.injected.is_some());
@@ -189,7 +204,9 @@ impl Outcome {
             let spares_members = fault.nodes.iter().all(|it| companions.contains(it));
             outcome.of_companions += u64::from(spares_members && !fault.nodes.is_empty());
             *outcome.strikes.entry(fault.kind.clone()).or_default() += 1;
+            outcome.chores.extend(fault.facts.chores.iter().cloned());
         }
+        outcome.undecided = undecided(&verdict, &outcome.account);
         (outcome.calls, outcome.warnings) = (verdict.ops.total(), verdict.warnings.clone());
         let window = record.meta.phases.workload;
         outcome.worked = window.map_or(Duration::ZERO, |it| it.until.since(it.from));
@@ -263,11 +280,48 @@ impl Symptom {
     pub(crate) fn is_in_history(&self) -> bool {
         !CODES.contains(&self.finding.code.as_str())
     }
+
+    /// Returns whether the nodes differ, or several workloads see the damage.
+    pub(crate) fn is_widespread(&self) -> bool {
+        self.workloads.len() > 1 || self.codes.iter().any(|it| it == DIVERGED)
+    }
+
+    /// Returns the moments that were struck right before a node failed. Lost or different data shows too late to blame any episode.
+    pub(crate) fn moments<'a>(&self, of_run: &'a Coverage) -> &'a [String] {
+        let episode = of_run.episode_before(self.finding.until);
+        let episode = episode.filter(|_| !self.is_in_history() && !self.is_widespread());
+        episode.map_or(&[], |it| &it.moments)
+    }
+}
+
+/// Returns the value of [`Outcome::undecided`].
+fn undecided(verdict: &VerdictFile, account: &Account) -> BTreeSet<String> {
+    let open = verdict
+        .checks
+        .iter()
+        .filter(|it| it.verdict == Conclusion::Unknown);
+    // The account repeats what the workloads and their checks lack.
+    let is_repeated = account
+        .open()
+        .all(|it| matches!(it.sort, Sort::Workload | Sort::Check));
+    let open = open.filter(|it| !(is_repeated && it.name == reports::account::CHECK));
+    let mut names =
+        Option::<BTreeSet<_>>::from_iter(open.map(|it| it.workload.clone())).unwrap_or_default();
+    let idle = account
+        .open()
+        .filter(|it| it.sort == Sort::Workload && !names.is_empty());
+    names.extend(Vec::from_iter(idle.map(|it| it.name.clone())));
+    let mut all = verdict.checks.iter().flat_map(|it| &it.workload);
+    let has_passed = verdict.verdict == Conclusion::Unknown
+        && !verdict.interrupted
+        && all.any(|it| !names.contains(it));
+    names.retain(|_| has_passed);
+    names
 }
 
 /// Groups the findings of a run. One lost write shows as several anomalies, so those of the history count as one symptom. Findings
-/// about nodes are one symptom if they have the same signature. So are those about watches, where each anomaly has causes of its own,
-/// unless the nodes differ, which any watch shows in many ways. Each code of a user's checker is a symptom.
+/// about nodes are one symptom if they have the same signature. So are those about watches, where each anomaly has causes of its own.
+/// Nodes that differ show in many ways, so all findings of the history belong to that one. Each code of a user's checker is a symptom.
 pub(super) fn symptoms(
     dir: &RunDir,
     Record { faults, meta }: &Record,
@@ -335,7 +389,9 @@ pub(super) fn symptoms(
             let is_alike = has_diverged
                 || !(is_of_a_watch(other) || is_of_a_watch(&symptom))
                 || !other.signature.is_empty() && other.signature == symptom.signature;
-            let is_built_in = |it: &Symptom| it.is_in_history() && !is_own(&it.finding.code);
+            let is_built_in = |it: &Symptom| {
+                it.finding.code == DIVERGED || it.is_in_history() && !is_own(&it.finding.code)
+            };
             let both = is_built_in(other) && is_built_in(&symptom) && is_alike;
             other.id == symptom.id && other.signature == symptom.signature
                 || both && other.caveat.is_some() == symptom.caveat.is_some()

@@ -5,8 +5,9 @@ use std::time::Duration;
 use config::{FOR_EPISODES, STORY, can_be_read};
 use exit::Failure;
 use files::duration::Time;
-use nemesis::Kind;
+use nemesis::{Filesystem, Kind, story::EPISODE_KINDS};
 use registry::TargetKind;
+use reports::hunt::Feature;
 use serde_json::{Map, Value, json};
 use workloads::{Jobs, Workload as _};
 
@@ -19,7 +20,7 @@ const TIME: Duration = Duration::from_secs(30);
 const EPISODES: u32 = 12;
 /// The number of kinds of fault with which a cluster begins if they have not come yet.
 const FIRST: usize = 2;
-/// The share of the clusters that have a kind of fault or a chore which a known bug seems to need.
+/// The share of the clusters that have a kind of fault which a known bug seems to need.
 const BLAMED: f64 = 0.25;
 /// The share of a search's moments before which a follower falls far behind.
 const LAG: f64 = 0.1;
@@ -75,6 +76,24 @@ impl Swarm {
             && self.survey.faults.contains(&Kind::Partition)
     }
 
+    /// Decides whether a live cluster only strikes at moments. With a light load, an episode costs a fifth of the processor time. Every
+    /// other cluster does so until each file operation is struck, and then every fourth.
+    pub(super) fn is_light(&self, draft: &mut Draft<'_>) -> bool {
+        let now = draft.now;
+        let sees_files = self.config.nodes.has_own_lab()
+            && self.config.run.filesystem == Filesystem::Simulated
+            && [Kind::Disk, Kind::LoseUnsynced]
+                .iter()
+                .any(|it| draft.kinds.contains(it));
+        let every = if now.has_unstruck { 2 } else { 4 };
+        sees_files
+            && self.has_episodes()
+            && self.is_free("faults")
+            && now.tour.is_empty()
+            && !now.needs_several
+            && draft.sampler.visit("light", "due") % every == 1
+    }
+
     /// Sets the load, the faults and the schedule. Returns the kinds of fault with which the cluster begins.
     pub(super) fn live(&self, draft: &mut Draft<'_>) -> Result<Vec<Kind>, Failure> {
         let (now, workloads) = (draft.now, self.mix(draft)?);
@@ -107,9 +126,11 @@ impl Swarm {
             Time(Duration::from_secs(time.as_secs().max(2))).to_string(),
         )?;
         let mut first = now.missing.to_vec();
-        first.retain(|it| has_episodes && self.is_free("faults") && draft.kinds.contains(it));
+        first.retain(|it| {
+            has_episodes && !draft.is_light && self.is_free("faults") && draft.kinds.contains(it)
+        });
         // These episodes are slow, and would be all that a short cluster has.
-        first.truncate(FIRST * usize::from(time >= TIME));
+        first.truncate(if now.is_late { usize::MAX } else { FIRST } * usize::from(time >= TIME));
         let kinds = self.kinds(draft, &first, has_episodes);
         let faults = self.options(draft, &kinds, has_episodes);
         self.put(&mut draft.layers, "faults", faults)?;
@@ -149,14 +170,16 @@ impl Swarm {
                 version,
                 nodes,
                 kinds: safe,
+                is_light,
                 ..
             },
             mut kinds,
         ) = (draft, Vec::new());
         let is_tour = !now.tour.is_empty();
         // The simulated disk slows every step.
-        let has_disk =
-            is_tour || sampler.weighted("disk", &[(true, 3.0), (false, 1.0)]) == Some(true);
+        let has_disk = is_tour
+            || *is_light
+            || sampler.weighted("disk", &[(true, 3.0), (false, 1.0)]) == Some(true);
         let may_lose_one =
             setup.one_power_loss && setup.is_ready_for(Kind::LoseUnsynced.word(), *version);
         let one_loss =
@@ -165,6 +188,11 @@ impl Swarm {
         for kind in safe.iter().copied().chain(one_loss) {
             let share = match kind {
                 _ if first.contains(&kind) => 1.0,
+                _ if *is_light => f64::from(
+                    EPISODE_KINDS.contains(&kind)
+                        && !matches!(kind, Kind::Pause | Kind::WrongClock)
+                        && (*nodes > 1 || kind != Kind::Partition),
+                ),
                 _ if RARE.iter().any(|it| it.0 == kind) && !is_tour => 0.1,
                 _ if RARE.iter().any(|it| it.0 == kind) => 0.0,
                 // These take long, and the tour has no use for them.
@@ -195,6 +223,8 @@ impl Swarm {
             now,
             abilities,
             nodes,
+            is_light,
+            features,
             ..
         } = draft;
         let (every, lasting) = sampler
@@ -209,7 +239,7 @@ impl Swarm {
             .software()
             .map_or(0, |it| it.restarts_within.as_secs());
         let every = every + restart.saturating_sub(3);
-        let mut faults = Map::new();
+        let (mut faults, has_all) = (Map::new(), *is_light || !now.tour.is_empty());
         for kind in kinds {
             let mut fault = match kind {
                 Kind::Upgrade if has_episodes => json!({ "gap": format!("{}s", restart.max(3)) }),
@@ -224,24 +254,19 @@ impl Swarm {
                 }
                 _ => json!({ "every": format!("{every}s"), "for": lasting }),
             };
-            for (option, value) in self.links(sampler, *kind, *nodes, !now.tour.is_empty()) {
+            for (option, value) in self.links(sampler, *kind, *nodes, has_all) {
                 fault[option] = value;
             }
-            // One chore may repair what another has damaged.
-            if *kind == Kind::Maintenance && now.tour.is_empty() {
-                let share = |chore: &String| {
-                    if now.known.chores.contains(chore) {
-                        BLAMED
-                    } else {
-                        0.8
-                    }
-                };
-                let chores = Vec::from_iter(abilities.chores.iter().filter(|it| {
-                    abilities.chores.len() == 1 && share(it) > BLAMED || sampler.chance(share(it))
-                }));
+            if *kind == Kind::Maintenance && self.is_free("faults") {
+                let mut chores = Vec::from_iter(&abilities.chores);
+                chores.retain(|it| !now.known.left_out.contains(&Feature::Chore((*it).clone())));
+                // One chore may repair what another has damaged.
+                let keeps_all = has_all || chores.len() == 1;
+                chores.retain(|_| keeps_all || sampler.chance(0.8));
                 if chores.is_empty() && kinds.len() > 1 {
                     continue;
                 }
+                features.extend(chores.iter().map(|it| Feature::Chore((*it).clone())));
                 fault["chore"] = json!(chores);
             }
             faults.insert(kind.word().to_owned(), fault);
@@ -268,12 +293,19 @@ impl Swarm {
         // Other options may bring other chores.
         let has = |stop: &&String| {
             let chore = stop.strip_prefix(Kind::Maintenance.word()).map(str::trim);
-            chore.is_none_or(|it| draft.abilities.chores.contains(it))
+            chore.is_none_or(|it| {
+                draft.abilities.chores.contains(it)
+                    && !draft
+                        .now
+                        .known
+                        .left_out
+                        .contains(&Feature::Chore(it.to_owned()))
+            })
         };
         let tour = draft.now.tour.iter().filter(has).cloned();
         let tour = Vec::from_iter(tour.chain(first.iter().map(Kind::to_string)));
         let mut walk = json!({
-            "tactics": ["all"], "tour": tour, "one_power_loss": draft.setup.one_power_loss,
+            "tactics": [if draft.is_light { "moment" } else { "all" }], "tour": tour, "one_power_loss": draft.setup.one_power_loss,
             "majority": draft.promises(Progress::Majority), "partial": draft.promises(Progress::Partial),
             "strands": draft.promises(Progress::Strands) || draft.setup.progress.is_none() && stated.is_some(),
         });

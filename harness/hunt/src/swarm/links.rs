@@ -8,16 +8,16 @@ use crate::sampler::Sampler;
 
 impl Swarm {
     /// Returns the options `ports`, `clients` and `how` for a kind of fault on so many nodes. Most bugs need whole links between nodes, so
-    /// these come most often, and always in the tour.
+    /// these come most often, and always if the cluster `is_plain`.
     pub(super) fn links(
         &self,
         sampler: &mut Sampler,
         kind: Kind,
         nodes: usize,
-        is_tour: bool,
+        is_plain: bool,
     ) -> Map<String, Value> {
         let is_cut = kind == Kind::Partition;
-        if !is_cut && kind != Kind::Packets || !self.survey.has_ports || is_tour && nodes > 1 {
+        if !is_cut && kind != Kind::Packets || !self.survey.has_ports || is_plain && nodes > 1 {
             return Map::new();
         }
         let mut choices = vec![(json!({ "clients": "only" }), 1.0)];

@@ -2,22 +2,24 @@
 
 use config::{CRASHES, SWEEP, WorkloadName, can_be_read};
 use exit::Failure;
-use reports::together::AND;
+use reports::{hunt::Feature, together::AND};
 use serde_yaml::Value;
 use workloads::{
     Consumers, ListAppend, Logs, Queues, Revisions, RwRegister, Sets, Tables, Watches,
     Workload as _,
 };
 
-use super::{Draft, HUNT, KnownSymptoms, Swarm, WORKLOAD, allows};
+use super::{Draft, HUNT, Swarm, WORKLOAD, allows};
 use crate::{repeat::shrink::sizes, tour};
 
 /// The calls in a second of all workloads together, and the fewest of each. Calls take the processor time that further clusters need.
 const RATES: [usize; 3] = [100, 400, 1000];
 const FEWEST: usize = 30;
 const READS: [f64; 3] = [0.1, 0.5, 0.8];
-/// The share of the mixes that have a workload, and of those that have one whose bug is known. It may have further bugs.
-const MIXED: (f64, f64) = (0.8, 0.25);
+/// The share of the mixes that have a workload.
+const MIXED: f64 = 0.8;
+/// The setting with the calls that the workload `revisions` leaves out.
+const WITHOUT: &str = "workloads.revisions.without";
 /// The share of clusters with a single workload. Some levels can be checked only then.
 const ALONE: f64 = 0.1;
 /// The number of clusters that may fail to start with a workload which has never run, before it is left out.
@@ -35,28 +37,6 @@ fn weight(workload: &str, purpose: &str) -> f64 {
         | (Queues::NAME | Logs::NAME, CRASHES) => 8.0,
         (RwRegister::NAME, SWEEP) => 3.0,
         _ => 1.0,
-    }
-}
-
-/// Returns the factor by which a workload comes less often, because it may be what damages the data of others. Only the chief suspects
-/// do: if a fault does the damage, all are suspects sooner or later.
-fn suspect_factor(known: &KnownSymptoms, workload: &str) -> f64 {
-    let most = known.suspects.values().max();
-    let own = known.suspects.get(workload).filter(|it| Some(*it) == most);
-    match own {
-        // Half of them is the mix that tells most.
-        Some(_)
-            if known
-                .suspects
-                .values()
-                .filter(|it| Some(*it) == most)
-                .count()
-                > 1 =>
-        {
-            0.6
-        }
-        Some(_) => MIXED.1,
-        None => 1.0,
     }
 }
 
@@ -101,28 +81,29 @@ impl Swarm {
         })?;
         served
             .retain(|it| doubt(it) < MOST_FAILED_STARTS.max(least + 1) || !self.is_free(WORKLOAD));
+        let is_in = |name: &&str| {
+            !draft
+                .now
+                .known
+                .left_out
+                .contains(&Feature::Workload((*name).to_owned()))
+        };
+        if served.iter().any(is_in) {
+            served.retain(is_in);
+        }
         Ok(served)
     }
 
-    /// Draws one of these workloads, which has had least turns for its weight. One whose bug is known has few.
+    /// Draws one of these workloads, which has had least turns for its weight.
     fn turn(
         &self,
         draft: &mut Draft<'_>,
         mut all: Vec<&'static str>,
         purpose: &str,
     ) -> &'static str {
-        let is_new = |name: &&str| !draft.now.known.workloads.contains(*name);
-        if all.iter().any(is_new) && !draft.sampler.chance(MIXED.1) {
-            all.retain(is_new);
-        }
         // A user's program cannot be steered.
         all.retain(|it| *it != clients::command::NAME || self.runs_commands());
-        let weighted = all.iter().map(|it| {
-            (
-                it,
-                weight(it, purpose) * suspect_factor(draft.now.known, it).powi(3),
-            )
-        });
+        let weighted = all.iter().map(|it| (it, weight(it, purpose)));
         let at = draft
             .sampler
             .share(&format!("workload of {purpose}"), weighted);
@@ -137,7 +118,7 @@ impl Swarm {
     ) -> Result<&'static str, Failure> {
         let name = self.turn(draft, self.served(draft)?, purpose);
         draft.layers.set(WORKLOAD, name.into(), HUNT)?;
-        self.leave_out_calls(draft, name).map(|()| name)
+        self.features(draft, name).map(|()| name)
     }
 
     /// Lets many clients of one workload contend for few keys, as fast as they can.
@@ -160,8 +141,8 @@ impl Swarm {
             !draft.now.tour.is_empty(),
         );
         let is_slow = self.are_nodes_slow(draft.now);
-        let is_alone =
-            self.is_free(WORKLOAD) && (is_slow || !is_tour && draft.sampler.chance(ALONE));
+        let is_alone = self.is_free(WORKLOAD)
+            && (is_slow || draft.is_light || !is_tour && draft.sampler.chance(ALONE));
         let are_rivals = |one: &str, other: &str| {
             draft
                 .abilities
@@ -187,11 +168,7 @@ impl Swarm {
         let turn = sampler.visit("mix", "any") as usize % others.len();
         others.rotate_left(turn);
         for name in others.into_iter().filter(|_| !is_alone) {
-            let share = match known.workloads.contains(name) {
-                true => MIXED.1,
-                false if is_tour => 1.0,
-                false => MIXED.0,
-            } * suspect_factor(known, name);
+            let share = if is_tour { 1.0 } else { MIXED };
             // Of the workloads that may have kept a cluster from starting, one at a time shows which it is.
             let is_doubted = |it: &str| known.doubts.contains_key(it);
             let clashes = |it: &&str| {
@@ -208,9 +185,14 @@ impl Swarm {
         }
         all[1..].sort_unstable();
         draft.layers.set(WORKLOAD, all.join(AND).into(), HUNT)?;
-        let rate = draft
-            .sampler
-            .one("rate", if is_tour { &RATES[1..2] } else { &RATES });
+        let rate = draft.sampler.one(
+            "rate",
+            match (draft.is_light, is_tour) {
+                (true, _) => &RATES[..1],
+                (_, true) => &RATES[1..2],
+                _ => &RATES,
+            },
+        );
         let rate = rate
             .filter(|_| !is_slow)
             .unwrap_or_default()
@@ -222,7 +204,7 @@ impl Swarm {
             draft.sampler.one("reads", &READS),
         )?;
         for name in &all {
-            self.leave_out_calls(draft, name)?;
+            self.features(draft, name)?;
             self.sizes(draft, name, false)?;
         }
         Ok(all)
@@ -256,28 +238,46 @@ impl Swarm {
         Ok(())
     }
 
-    /// Draws the calls that a workload leaves out. A bug in one kind of call would otherwise hide those in all others.
-    fn leave_out_calls(
-        &self,
-        Draft {
+    /// Draws the calls that a workload leaves out, and notes the others. A bug in one kind of call would otherwise hide those in all others.
+    fn features(&self, draft: &mut Draft<'_>, name: &str) -> Result<(), Failure> {
+        let Draft {
             sampler,
             layers,
             now,
+            features,
             ..
-        }: &mut Draft<'_>,
-        name: &str,
-    ) -> Result<(), Failure> {
-        if name != Revisions::NAME
-            || now.tour == [tour::ALL]
-            || sampler.word("calls", &[("all", 1.0), ("some", 2.0)]) == "all"
-        {
+        } = draft;
+        features.extend(
+            self.is_free(WORKLOAD)
+                .then(|| Feature::Workload(name.to_owned())),
+        );
+        if name != Revisions::NAME || !self.is_free(WITHOUT) {
             return Ok(());
         }
-        self.put(
-            layers,
-            "workloads.revisions.without",
-            sampler.some(&Revisions::OPTIONAL),
-        )
+        let has_all = now.tour == [tour::ALL]
+            || sampler.word("calls", &[("all", 1.0), ("some", 2.0)]) == "all";
+        let mut without = if has_all {
+            Vec::new()
+        } else {
+            sampler.some(&Revisions::OPTIONAL)
+        };
+        for call in Revisions::OPTIONAL {
+            let feature = Feature::Call {
+                workload: name.to_owned(),
+                name: call.to_owned(),
+            };
+            if without.contains(&call) {
+                continue;
+            } else if now.known.left_out.contains(&feature) {
+                without.push(call);
+            } else {
+                features.insert(feature);
+            }
+        }
+        match without.is_empty() {
+            true => Ok(()),
+            false => self.put(layers, WITHOUT, without),
+        }
     }
 
     /// Draws the sizes of a workload: small ones if its clients `contend`.

@@ -19,7 +19,7 @@ use generator::Seed;
 use kit::Deployment;
 use nemesis::{FaultSpec, Kind};
 use registry::{RegisteredTarget, TargetKind};
-use reports::hunt::{Covered, Evidence, Requirement};
+use reports::hunt::{Covered, Evidence, Feature, Requirement};
 use run::{
     provision::roles,
     survey::{Abilities, Survey},
@@ -80,6 +80,10 @@ pub(super) struct Situation<'a> {
     pub(super) tour: &'a [String],
     /// The kinds of fault that have not come yet.
     pub(super) missing: &'a [Kind],
+    /// Whether these are overdue, so that a cluster begins with all of them.
+    pub(super) is_late: bool,
+    /// Whether a file operation still lacks its strike on one node or on all.
+    pub(super) has_unstruck: bool,
     /// Whether the cluster should have several nodes and faults, which a pass needs.
     pub(super) strikes_several: bool,
     /// Whether a single server will not do, even if the target refuses all else.
@@ -97,11 +101,10 @@ pub(super) struct KnownSymptoms {
     pub(super) crashes: bool,
     /// The workloads in whose histories a violation may be.
     pub(super) workloads: BTreeSet<String>,
-    /// The workloads that may have caused damage which others have seen too, each with how much speaks for that.
-    pub(super) suspects: BTreeMap<&'static str, i32>,
-    /// The kinds of fault and the chores that bugs seem to need.
+    /// The kinds of fault that bugs seem to need.
     pub(super) faults: BTreeSet<Kind>,
-    pub(super) chores: BTreeSet<String>,
+    /// What clusters do without, because a bug needs it.
+    pub(super) left_out: BTreeSet<Feature>,
     /// The workloads that have not run yet, each with the number of clusters that had it and did not start.
     pub(super) doubts: BTreeMap<&'static str, u32>,
 }
@@ -118,6 +121,9 @@ struct Draft<'a> {
     kinds: Vec<Kind>,
     /// The version of the server, if it is known.
     version: Option<&'a str>,
+    /// Whether it has a light load, and only strikes at moments.
+    is_light: bool,
+    features: BTreeSet<Feature>,
 }
 
 /// A cluster to run.
@@ -137,8 +143,12 @@ pub(super) struct Plan {
     /// Whether its leader should change in episodes.
     pub(super) fails_over: bool,
     pub(super) is_tour: bool,
+    /// Whether it only strikes at moments.
+    is_light: bool,
     /// The kinds of fault with which it begins, because they have not come yet.
     pub(super) first: Vec<Kind>,
+    /// Those of its workloads, kinds of call and chores that the hunt could leave out.
+    pub(super) features: BTreeSet<Feature>,
 }
 
 impl Plan {
@@ -155,7 +165,9 @@ impl Plan {
             crashes: config.schedule.crashes().map(|_| String::new()),
             fails_over: true,
             is_tour: false,
+            is_light: false,
             first: Vec::new(),
+            features: BTreeSet::new(),
         })
     }
 
@@ -210,6 +222,7 @@ impl Plan {
         parts.extend(config.run.silent_power.then(|| "silent".to_owned()));
         parts.push(match &config.schedule {
             _ if self.is_tour => "the tour".to_owned(),
+            _ if self.is_light => "strikes at moments".to_owned(),
             Schedule::Sweep(_) => "no faults, a sweep".to_owned(),
             Schedule::Crashes(_) => format!("{faults} at every file operation"),
             Schedule::Story(story) if !story.has_episodes() => format!("{faults} in a story"),
@@ -432,12 +445,16 @@ impl Swarm {
             abilities,
             kinds,
             version,
+            is_light: false,
+            features: BTreeSet::new(),
         };
-        self.tiny(&mut draft, turn.is_some() || !now.tour.is_empty())?;
+        draft.is_light = turn.is_none() && self.is_light(&mut draft);
+        let needs_all = turn.is_some() || !now.tour.is_empty() || draft.is_light;
+        self.tiny(&mut draft, needs_all)?;
         let (mut crashes, mut first) = (None, Vec::new());
         match turn {
             Some(turn) => crashes = Some(self.crashes(&mut draft, &turn, number)?),
-            None if self.sweep(&mut draft)? => {}
+            None if !draft.is_light && self.sweep(&mut draft)? => {}
             None => first = self.live(&mut draft)?,
         }
         let config = Config::of(&draft.layers)?;
@@ -449,6 +466,8 @@ impl Swarm {
             fails_over,
             is_tour: turn.is_none() && !now.tour.is_empty(),
             first,
+            features: draft.features,
+            is_light: draft.is_light,
             ..Plan::of(draft.layers, draft.sampler.seed(), String::new())?
         };
         plan.what = plan.describe(&config, &config.faults.name());

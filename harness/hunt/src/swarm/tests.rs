@@ -45,6 +45,8 @@ fn situation(exhausted: &BTreeSet<String>, is_first: bool) -> Situation<'_> {
         crashes_are_due: true,
         tour: &[],
         missing: &[],
+        is_late: false,
+        has_unstruck: false,
         left: Duration::MAX,
         strikes_several: false,
         needs_several: false,
@@ -233,6 +235,62 @@ fn the_tour_has_all_workloads_and_the_usual_faults_on_all_nodes_before_any_crash
 
 #[cfg(feature = "usual")]
 #[test]
+fn the_rest_of_the_tour_does_without_what_is_left_out() {
+    let (swarm, none) = (swarm("etcd", &[]), BTreeSet::new());
+    let call = Feature::Call {
+        workload: "revisions".to_owned(),
+        name: "commit-if".to_owned(),
+    };
+    let left_out = [
+        call,
+        Feature::Chore("compact".to_owned()),
+        Feature::Workload("lock".to_owned()),
+    ];
+    let known = KnownSymptoms {
+        left_out: left_out.into(),
+        ..KnownSymptoms::default()
+    };
+    let tour = ["maintenance compact", "maintenance defragment"].map(String::from);
+    let now = Situation {
+        tour: &tour,
+        known: &known,
+        ..situation(&none, true)
+    };
+    let plan = swarm
+        .draw(&mut Sampler::new(Seed(7), Drawn::new()), &now)
+        .unwrap();
+    assert!(
+        plan.is_tour && plan.workloads.len() == 8 && plan.features.is_disjoint(&known.left_out)
+    );
+    let config = plan.layers.config().unwrap();
+    let written = format!("{:?} {:?}", config.schedule, config.faults);
+    assert!(
+        written.contains("maintenance defragment") && !written.contains("compact"),
+        "{written}"
+    );
+    assert!(plan.layers.is_set("workloads.revisions.without"));
+}
+
+#[cfg(feature = "usual")]
+#[test]
+fn every_other_cluster_is_light_until_each_file_operation_is_struck() {
+    let (swarm, none) = (swarm("etcd", &[]), BTreeSet::new());
+    let light = [true, false].map(|has_unstruck| {
+        let now = Situation {
+            has_unstruck,
+            ..situation(&none, false)
+        };
+        let mut sampler = Sampler::new(Seed(7), Drawn::new());
+        let plans = (0..8).map(|_| swarm.attempt(&mut sampler, &now, None).unwrap());
+        plans
+            .filter(|it| it.is_light && it.workloads.len() == 1)
+            .count()
+    });
+    assert_eq!(light, [4, 2]);
+}
+
+#[cfg(feature = "usual")]
+#[test]
 fn episodes_give_way_to_the_times_and_aims_that_the_user_has_set() {
     for (faults, way) in [
         ("kill,partition", "episodes"),
@@ -300,7 +358,7 @@ fn a_tiny_value_comes_with_the_one_that_it_needs() {
 
 #[cfg(feature = "usual")]
 #[test]
-fn what_a_known_bug_needs_leaves_most_mixes_and_a_doubted_workload_has_no_doubted_company() {
+fn what_a_known_bug_needs_is_left_out_and_a_doubted_workload_has_no_doubted_company() {
     let (swarm, none) = (swarm("etcd", &[]), BTreeSet::new());
     let count = |known: &KnownSymptoms| {
         let (now, mut sampler) = (
@@ -334,18 +392,21 @@ fn what_a_known_bug_needs_leaves_most_mixes_and_a_doubted_workload_has_no_doubte
     };
     let usual = count(&KnownSymptoms::default());
     let fewer = count(&KnownSymptoms {
-        workloads: ["watch".to_owned()].into(),
         faults: [Kind::Disk].into(),
-        chores: ["defragment".to_owned()].into(),
+        left_out: [
+            Feature::Workload("watch".to_owned()),
+            Feature::Chore("defragment".to_owned()),
+        ]
+        .into(),
         doubts: [("lock", 1), ("election", 1), ("predicates", 3)].into(),
         ..KnownSymptoms::default()
     });
     assert!(
-        usual.iter().all(|it| *it > 30) && fewer[3..] == [0, 0],
+        usual.iter().all(|it| *it > 25) && [fewer[0], fewer[2], fewer[3], fewer[4]] == [0; 4],
         "{usual:?} {fewer:?}"
     );
     assert!(
-        (0..3).all(|at| fewer[at] > 0 && 2 * fewer[at] < usual[at]),
+        fewer[1] > 0 && 3 * fewer[1] < 2 * usual[1],
         "{usual:?} {fewer:?}"
     );
 }

@@ -157,6 +157,7 @@ pub(super) fn cluster(plan: &Plan, began: f64, outcome: &Outcome, keep: bool) ->
         seconds: outcome.took.as_secs_f64(),
         what: plan.what_with(&outcome.verified),
         workload: plan.workloads.join(reports::together::AND),
+        undecided: outcome.undecided.clone(),
         verdict: outcome.verdict,
         why: Vec::from_iter(
             [outcome.why.clone()]

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use cause::{Cause, Likeness, Need, Occurrence};
-use checkers::health::{DIVERGED, NO_RECOVERY};
+use checkers::health::NO_RECOVERY;
 use reports::{
     across::Fingerprint,
     hunt::{Bug, Standing},
@@ -161,7 +161,7 @@ impl Tally {
             .clone()
             .or_else(|| same.next().map(|it| (it.0.clone(), it.1.clone())));
         let is_doubtful = symptom.finding.code == NO_RECOVERY
-            && !(symptom.is_cured || seen.is_stuck || seen.cause().tested);
+            && !(symptom.is_cured || seen.is_permanent || seen.cause().tested);
         let open = if is_doubtful {
             Standing::Doubtful
         } else {
@@ -192,7 +192,7 @@ impl Tally {
         let found = symptom.seen.cause();
         // The id of a failed server's symptom has our own names, and lacks the complaints.
         let is_alike = |first: &Symptom| match found.says.is_empty() {
-            true => first.id == symptom.id,
+            true => first.id == symptom.id || first.is_widespread() && symptom.is_widespread(),
             false => first.seen.cause().compare_failure(found) == Likeness::Same,
         };
         let has_symptom = |id| {
@@ -214,6 +214,8 @@ impl Tally {
             .is_some_and(|it| it.hits > 0)
         {
             true => cause.needs.iter().all(had),
+            // Such damage may be much older than the faults near which it is seen.
+            false if symptom.is_widespread() => true,
             false => symptom.seen.likeness(cause) > Likeness::Other,
         };
         all.iter()
@@ -313,18 +315,9 @@ impl Tally {
             }
         }
         let is_open = matches!(bug.standing, Standing::New | Standing::Doubtful);
-        // The last episode may be innocent, so its moments are blamed only the second time. Lost or different data shows too late to
-        // blame any episode.
-        let (notes, is_prompt) = (
-            self.notes.entry(bug.id.clone()).or_default(),
-            !symptom.is_in_history() && found.code != DIVERGED,
-        );
-        let episode = outcome.moments.episode_before(found.until);
-        for moment in episode
-            .iter()
-            .filter(|_| is_prompt)
-            .flat_map(|it| &it.moments)
-        {
+        // The last episode may be innocent, so its moments are blamed only the second time.
+        let notes = self.notes.entry(bug.id.clone()).or_default();
+        for moment in symptom.moments(&outcome.moments) {
             if !notes.suspects.insert(moment.clone()) && !bug.moments.contains(moment) {
                 bug.moments.push(moment.clone());
             }

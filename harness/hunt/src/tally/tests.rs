@@ -3,6 +3,7 @@
 use analysis::crashes::Tally as Crashes;
 use campaign::Ended;
 use checkers::health::NO_RECOVERY;
+use nemesis::Kind;
 use reports::{
     account::{Sort, State},
     across::Fingerprint,
@@ -295,7 +296,7 @@ fn missing_data_is_not_listed_below_a_surplus_for_a_fault_in_common() {
 #[test]
 fn a_node_that_is_stuck_on_its_data_is_no_doubtful_case() {
     let mut outcome = failure(NO_RECOVERY, None);
-    outcome.symptoms[0].seen.is_stuck = true;
+    outcome.symptoms[0].seen.is_permanent = true;
     assert_eq!(tally(Requirement::Strike, 3).after(3, &outcome), Exit::Fail);
 }
 
@@ -412,14 +413,15 @@ fn a_tour_goes_on_after_a_finding_and_counts_only_if_it_was_judged() {
         (run(Ending::Unknown, 500, 1), "", "kill@all pause@all"),
         (run(Ending::Pass, 500, 1), "", ""),
     ] {
-        assert!(tally.tour.missing(&covered(&tally)).is_empty());
+        let missing = [false, true].map(|is_late| tally.tour.missing(&covered(&tally), is_late));
+        assert!(missing[0].is_empty() && missing[1].contains(&Kind::Cpu));
         tally.tour.begin(&plan);
         assert!(tally.tour.due(&covered(&tally)).is_empty());
         outcome.moments.tour = Some(left.split_whitespace().map(Into::into).collect());
         tally.add(&plan, 0.0, &outcome, Vec::new());
         assert_eq!(tally.tour.due(&covered(&tally)).join(" "), due);
     }
-    let missing = tally.tour.missing(&covered(&tally));
+    let missing = tally.tour.missing(&covered(&tally), false);
     assert!(missing.contains(&Kind::Pause) && !missing.contains(&Kind::Kill));
 }
 
@@ -440,30 +442,52 @@ fn a_tour_that_gets_no_further_is_given_up_and_the_first_line_says_so() {
 }
 
 #[test]
-fn one_witness_is_blamed_but_damage_that_all_see_is_traced_by_the_mixes() {
+fn damage_that_all_see_is_one_entry_and_its_trigger_is_left_out_after_the_second_time() {
     let mut tally = tally(Requirement::Strike, 3);
-    let mut after = |mix: &[&'static str], witnesses: &[&str]| {
-        let (mut plan, mut outcome) = (Plan::example(3, false), failure("lost-write", None));
-        plan.workloads = mix.to_vec();
-        outcome.symptoms[0].workloads = witnesses.iter().map(ToString::to_string).collect();
-        let outcome = if witnesses.is_empty() {
-            run(Ending::Pass, 500, 1)
-        } else {
-            outcome
-        };
+    let mut after = |mix: &[&'static str], code: Option<&str>| {
+        let mut plan = Plan::example(3, false);
+        let mut outcome = code.map_or(run(Ending::Pass, 500, 1), |code| failure(code, None));
+        plan.features = mix
+            .iter()
+            .map(|it| Feature::Workload((*it).to_owned()))
+            .collect();
+        for symptom in &mut outcome.symptoms {
+            symptom.workloads = mix.iter().map(ToString::to_string).collect();
+        }
         tally.add(&plan, 0.0, &outcome, Vec::new());
-        let known = tally.known();
         (
-            Vec::from_iter(known.workloads).join(" "),
-            Vec::from_iter(known.suspects),
+            tally.record.hunt.bugs.len(),
+            Vec::from_iter(tally.known().left_out),
         )
     };
-    after(&["bank", "lock", "queue"], &["bank", "lock"]);
     assert_eq!(
-        after(&["bank", "lock"], &[]),
-        (String::new(), vec![("queue", 1)])
+        after(&["bank", "lock", "queue"], Some("lost-write")),
+        (1, vec![])
     );
-    assert_eq!(after(&["bank", "lock"], &["lock"]).0, "lock");
+    assert_eq!(after(&["bank", "lock"], None), (1, vec![]));
+    let queue = Feature::Workload("queue".to_owned());
+    assert_eq!(
+        after(&["bank", "queue"], Some("wrong-total")),
+        (1, vec![queue])
+    );
+    let lines = tally.record.hunt.coverage(&Map::new());
+    assert!(lines.iter().any(|it| it.0 == "left out"), "{lines:?}");
+}
+
+#[test]
+fn a_named_workload_without_a_verdict_is_not_done_but_its_cluster_counts() {
+    for (named, exit) in [("bank", Exit::Pass), ("lock", Exit::Unknown)] {
+        let (mut tally, mut outcome) =
+            (tally(Requirement::Strike, 3), run(Ending::Unknown, 500, 1));
+        let covered = tally.record.hunt.covered.as_mut().unwrap();
+        covered.account.ask(Sort::Workload, named, true);
+        outcome
+            .account
+            .report(Sort::Workload, named, State::Done, "");
+        outcome.undecided = ["lock".to_owned()].into();
+        outcome.pass_in_part();
+        assert_eq!(tally.after(3, &outcome), exit);
+    }
 }
 
 #[test]

@@ -69,13 +69,12 @@ fn search(context: &RunContext, options: &Search) -> Result<(), Failure> {
     let _ = run.interpreter.close();
     run.interpreter.review(true);
     context.enough.stop();
-    let coverage = run.save()?;
-    let seen = coverage.moments.iter().filter(|it| it.1.seen > 0);
-    let struck = seen.map(|(name, moment)| (name.as_str(), moment.tries().struck > 0));
+    let mut coverage = run.save()?;
+    coverage.moments.retain(|_, it| it.seen > 0);
     context.monitor.ui.note(&format!(
         "search: {} episodes; {}; {} lists them",
         coverage.episodes.len(),
-        reports::hunt::Moments::of(struck).words(),
+        reports::hunt::Moments::of(&store::publish::hunts::map(&coverage)).words(),
         Coverage::FILE,
     ));
     taken.map(drop)

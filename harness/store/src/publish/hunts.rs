@@ -227,7 +227,14 @@ pub fn write(path: &Path, text: &str) -> Result<(), Failure> {
 pub fn map(moments: &Coverage) -> Map {
     let rows = moments.moments.iter().map(|(moment, covered)| {
         let ways = covered.ways.iter();
-        let ways = ways.map(|(way, tries)| (way.clone(), (tries.struck, tries.not_reached)));
+        let ways = ways.map(|(way, it)| {
+            let strikes = reports::hunt::Strikes {
+                struck: it.struck,
+                on_all: it.on_all,
+                not_reached: it.not_reached,
+            };
+            (way.clone(), strikes)
+        });
         (moment.clone(), ways.collect())
     });
     rows.collect()

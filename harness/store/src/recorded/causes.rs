@@ -32,6 +32,8 @@ use super::{
 pub const FILE: &str = "cause.json";
 /// The number of faults before a finding that are suspected if its calls point to none.
 const LAST: usize = 3;
+/// What was seen if a health check has found something gone.
+const LOST_FOR_GOOD: &str = "The system has lost data or state for good";
 
 /// Returns what experiments have shown about a run.
 pub fn diagnosis(dir: &Path) -> Option<Diagnosis> {
@@ -250,7 +252,13 @@ impl<'a> RunFacts<'a> {
                 .map(|it| format!("; a log says “{}”", inert(it.1, 100)))
                 .collect(),
         };
-        let detail = match signature::basis(found, &self.entries) {
+        let basis = signature::basis(found, &self.entries);
+        let loss = match basis {
+            Some(Entry::Recovery(it)) => it.unwell.as_ref().filter(|it| it.is_loss),
+            _ => None,
+        };
+        let detail = match basis {
+            _ if let Some(loss) = loss => Some(inert(&loss.answer, 200) + &logged),
             Some(Entry::Exit(it)) => signature::in_words(self.dir, it),
             _ if found.code == BROKEN_ASSERTION => Some(found.title.clone()),
             _ => {
@@ -259,11 +267,12 @@ impl<'a> RunFacts<'a> {
         };
         Occurrence {
             harm,
-            headline: Some(harm.headline(found)),
+            headline: Some(loss.map_or(harm.headline(found), |_| LOST_FOR_GOOD)),
             detail,
             diagnosis,
             // Under a failing disk, the repeats prove nothing.
-            is_stuck: endless.is_some() && !had.iter().any(Need::is_disk_error),
+            is_permanent: loss.is_some()
+                || endless.is_some() && !had.iter().any(Need::is_disk_error),
             late: late.collect(),
             had,
         }

@@ -72,7 +72,12 @@ impl EpisodeGenerator {
                 .is_none()
                 .then_some(Stop::Leaders),
         );
-        all.extend(aims.iter().map(|it| at(Kind::Kill, it)));
+        // A slow system may not get far, so a partition, a kill and a wrong clock come first.
+        all.extend([
+            at(Kind::Kill, &aims[0]),
+            Stop::Fault(Kind::WrongClock, None),
+        ]);
+        all.extend(aims[1..].iter().map(|it| at(Kind::Kill, it)));
         all.extend(self.operations().into_iter().map(Stop::Work));
         all.extend(self.shapes().into_iter().map(|it| at(Kind::Partition, it)));
         all.extend(aims.iter().map(|it| at(Kind::Pause, it)));

@@ -232,7 +232,7 @@ fn only_a_node_that_rejects_its_data_to_the_end_is_stuck() {
         (["disk", "reads fail", ""], rejects.repeat(390), false),
     ] {
         let seen = seen((NO_RECOVERY, "n1 does not serve"), fault, &log);
-        assert_eq!(seen.is_stuck, is_stuck, "{}", seen.sentence());
+        assert_eq!(seen.is_permanent, is_stuck, "{}", seen.sentence());
         assert!(!is_stuck || seen.sentence().contains("snapshot 7” 390 times"));
     }
 }
