@@ -44,7 +44,7 @@ pub use certificate::{Certificate, Refusal};
 pub use linearizable::Linearizable;
 pub use linearizable_as::{Judge, LinearizableAs};
 pub(crate) use model::CasRegister;
-pub use model::{Effect, Model};
+pub use model::{Effect, Forget, Model};
 pub(crate) use object::Names;
 pub use object::{Calls, Marks, Object, once};
 pub(crate) use problem::NEVER;

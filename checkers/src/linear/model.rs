@@ -4,6 +4,8 @@ use std::{fmt::Debug, hash::Hash};
 
 use history::{Operation, Register, RegisterCall, RegisterOp, RegisterReturn};
 
+use super::Problem;
+
 /// A sequential specification: the state of one object, and the effect of each call on it.
 ///
 /// A new model takes about twenty lines. This one is a counter that never decreases. Each call returns the new value:
@@ -61,12 +63,21 @@ pub trait Model: Clone + Eq + Hash + Debug {
         self
     }
 
+    /// Returns a way to keep the states of a search small, if they would grow with the history. Each step copies and hashes its state.
+    fn forgetting(_problem: &Problem<Self>) -> Option<Forget<Self>> {
+        None
+    }
+
     /// Returns the kind of effect that a call has, whatever the state is. This information makes the search faster. The default is
     /// [`Effect::Updates`], which is correct for every call.
     fn effect(_call: &<Self::Op as Operation>::Call) -> Effect {
         Effect::Updates
     }
 }
+
+/// Takes a state in which all calls up to a time have returned, and that time. Returns a smaller state that no later call can tell from
+/// it, if there is one.
+pub type Forget<M> = Box<dyn Fn(&M, u32) -> Option<M>>;
 
 /// The kind of effect that a call has, whatever the state is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -65,6 +65,14 @@ impl<M: Model> Problem<M> {
         self.initial.clone().foreseeing(answers)
     }
 
+    /// Returns each call with its answer and its end.
+    pub(crate) fn calls(&self) -> impl Iterator<Item = (&Call<M>, Option<&Return<M>>, u32)> {
+        self.ops.iter().map(|op| {
+            let class = &self.classes[op.class as usize];
+            (&class.call, class.ret.as_ref(), op.end)
+        })
+    }
+
     /// Adds a call. Calls must be added in order of `start`, and failed calls must not be added. All starts and ends must be
     /// distinct, except that many calls may end at `NEVER`.
     ///

@@ -8,6 +8,7 @@
 //! - The proof of a pass is a *certificate*, which is an order of the calls. The checker must accept its own certificate, and
 //!   must refuse a copy in which a call is missing or repeated.
 
+mod long;
 mod trials;
 
 use std::collections::BTreeMap;

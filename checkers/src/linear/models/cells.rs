@@ -4,11 +4,13 @@
 //! Two keys are connected if one transaction uses both. Keys that are connected, directly or through other keys, are judged
 //! together as one object. Keys that are not connected to each other are judged separately.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use history::{Key, Operation, Seen, Span, StandIns, Txn, TxnCall, TxnOp, TxnReturn};
 
-use crate::linear::{Calls, Effect, Marks, Model, Names, Object, once};
+use crate::linear::{
+    Calls, Effect, Forget, Marks, Model, Names, Object, Problem, once, prepare::FastMap,
+};
 
 /// The content of each key. A key can be a register and a list at the same time, and a read says which of the two it saw. A write of
 /// [`StandIns::NIL`] deletes a register.
@@ -22,13 +24,13 @@ use crate::linear::{Calls, Effect, Marks, Model, Names, Object, once};
 pub struct Cells {
     initial: Option<i64>,
     registers: BTreeMap<Key, i64>,
-    lists: BTreeMap<Key, Vec<i64>>,
+    lists: BTreeMap<Key, Arc<Vec<i64>>>,
 }
 
 impl Cells {
     fn has(&self, key: &Key, seen: &Seen<'_>) -> bool {
         let value = self.registers.get(key).copied().or(self.initial);
-        let list = self.lists.get(key).map_or(&[][..], Vec::as_slice);
+        let list = self.lists.get(key).map_or(&[][..], |it| it);
         match seen {
             Seen::Nothing => value.is_none_or(|v| v == StandIns::NIL) && list.is_empty(),
             Seen::Value(v) => value == Some(*v),
@@ -45,7 +47,9 @@ impl Model for Cells {
         let mut reads = ret.map(TxnReturn::reads);
         for step in &call.0 {
             match step.op {
-                TxnOp::Append(v) => next.lists.entry(step.key.clone()).or_default().push(v),
+                TxnOp::Append(v) => {
+                    Arc::make_mut(next.lists.entry(step.key.clone()).or_default()).push(v)
+                }
                 TxnOp::Write(v) => {
                     next.registers.insert(step.key.clone(), v);
                 }
@@ -58,6 +62,25 @@ impl Model for Cells {
             }
         }
         Some(next)
+    }
+
+    /// A key is forgotten after its last read.
+    fn forgetting(problem: &Problem<Self>) -> Option<Forget<Self>> {
+        let mut last_reads = FastMap::<Key, u32>::default();
+        for (call, _, end) in problem.calls().filter(|it| it.1.is_some()) {
+            for step in call.0.iter().filter(|it| it.op == TxnOp::Read) {
+                let last = last_reads.entry(step.key.clone()).or_default();
+                *last = end.max(*last);
+            }
+        }
+        Some(Box::new(move |state, time| {
+            let is_read = |key: &Key| last_reads.get(key).is_some_and(|last| *last > time);
+            let mut keys = state.registers.keys().chain(state.lists.keys());
+            let mut smaller = (!keys.all(is_read)).then(|| state.clone())?;
+            smaller.registers.retain(|key, _| is_read(key));
+            smaller.lists.retain(|key, _| is_read(key));
+            Some(smaller)
+        }))
     }
 
     fn effect(call: &TxnCall) -> Effect {

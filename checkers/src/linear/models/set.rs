@@ -1,7 +1,11 @@
 //! Two sequential models of sets, for linearizability checks. In `Elements`, a read returns the whole set. `Membership` has the
 //! operations `add`, `remove` and `contains`, each on a single element.
 
-use std::collections::BTreeSet;
+use std::{
+    collections::BTreeSet,
+    hash::{Hash, Hasher},
+    sync::Arc,
+};
 
 use history::{
     Outcome, Span,
@@ -9,7 +13,8 @@ use history::{
 };
 
 use crate::linear::{
-    Calls, Effect, Marks, Model, Names, Object, Problem, distinct::Decision, once, shortcut,
+    Calls, Effect, Forget, Marks, Model, NEVER, Names, Object, Problem, distinct::Decision, once,
+    prepare::FastMap, shortcut,
 };
 
 /// A set that only grows. A read returns all elements, each once.
@@ -18,7 +23,38 @@ use crate::linear::{
 /// additions of an element that no remaining read saw. This is safe: a read after such an addition would have seen the element,
 /// so any legal order puts all remaining reads before the dropped additions.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub struct Elements(BTreeSet<i64>);
+pub struct Elements {
+    settled: Settled,
+    others: BTreeSet<i64>,
+}
+
+/// The elements whose additions have returned. All states of a search at one time have them, so they share one table.
+#[derive(Debug, Clone, Default)]
+struct Settled {
+    /// The place of each element in the order in which the additions return.
+    places: Arc<FastMap<i64, usize>>,
+    count: usize,
+}
+
+impl Settled {
+    fn contains(&self, element: i64) -> bool {
+        self.places.get(&element).is_some_and(|it| *it < self.count)
+    }
+}
+
+impl PartialEq for Settled {
+    fn eq(&self, other: &Self) -> bool {
+        self.count == other.count
+    }
+}
+
+impl Eq for Settled {}
+
+impl Hash for Settled {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.count.hash(hasher);
+    }
+}
 
 impl Model for Elements {
     type Op = Set;
@@ -26,11 +62,11 @@ impl Model for Elements {
     fn step(&self, call: &SetCall, ret: Option<&SetReturn>) -> Option<Self> {
         let mut next = self.clone();
         match (call.op, ret) {
-            (SetOp::Add(v), _) => {
-                next.0.insert(v);
-            }
+            (SetOp::Add(v), _) => next.others.extend((!self.settled.contains(v)).then_some(v)),
             (SetOp::Read, Some(SetReturn::Elements(seen))) => {
-                let same = seen.len() == self.0.len() && seen.iter().all(|v| self.0.contains(v));
+                let has = |v: &i64| self.settled.contains(*v) || self.others.contains(v);
+                let same =
+                    seen.len() == self.settled.count + self.others.len() && seen.iter().all(has);
                 let once = || seen.iter().collect::<BTreeSet<_>>().len() == seen.len();
                 if !same || !once() {
                     return None;
@@ -39,6 +75,37 @@ impl Model for Elements {
             (SetOp::Read, _) => {}
         }
         Some(next)
+    }
+
+    fn forgetting(problem: &Problem<Self>) -> Option<Forget<Self>> {
+        let mut added =
+            Vec::from_iter(problem.calls().filter_map(|(call, _, end)| match call.op {
+                SetOp::Add(v) if end != NEVER => Some((end, v)),
+                _ => None,
+            }));
+        added.sort_unstable();
+        let mut places = FastMap::default();
+        added.retain(|(_, v)| {
+            let next = places.len();
+            *places.entry(*v).or_insert(next) == next
+        });
+        let places = Arc::new(places);
+        Some(Box::new(move |state, time| {
+            let count = added.partition_point(|(end, _)| *end <= time);
+            (count > state.settled.count).then(|| {
+                let settled = Settled {
+                    places: Arc::clone(&places),
+                    count,
+                };
+                let others = state
+                    .others
+                    .iter()
+                    .copied()
+                    .filter(|it| !settled.contains(*it))
+                    .collect();
+                Self { settled, others }
+            })
+        }))
     }
 
     fn effect(call: &SetCall) -> Effect {

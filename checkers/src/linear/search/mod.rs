@@ -59,7 +59,7 @@ use self::{
 };
 use super::{
     NEVER,
-    model::{Effect, Model},
+    model::{Effect, Forget, Model},
     problem::{Answer, Problem},
 };
 use crate::Budget;
@@ -192,7 +192,7 @@ impl<'a, M: Model> Search<'a, M> {
         ends.sort_unstable();
         let mut slot_of = vec![0u32; ops.len()];
         self.now.insert(0, &vec![0; self.layout.stride], NONE);
-        let mut called = 0;
+        let (mut called, forget) = (0, M::forgetting(self.problem));
         for (end, returned) in ends {
             while ops.get(called).is_some_and(|op| op.start < end) {
                 slot_of[called] = self.call(called as u32);
@@ -202,6 +202,7 @@ impl<'a, M: Model> Search<'a, M> {
                 trails.now = end;
             }
             self.give_back(slot_of[returned as usize]);
+            forget.iter().for_each(|it| self.forget(it, end));
             // Check the budget first. If it ran out in the middle of a step, the frontier may be empty even without a violation.
             let trails = self.trails.as_ref().map_or(0, Trails::bytes);
             let bytes = self.now.bytes() + self.work.bytes() + self.next.bytes() + trails;
@@ -226,6 +227,21 @@ impl<'a, M: Model> Search<'a, M> {
             .trails
             .and_then(|trails| trails.order(self.problem, last));
         (Answer::Linearizable, order)
+    }
+
+    /// Replaces each state with a smaller one that does as well after this time. Configurations that differed only in the past become one.
+    fn forget(&mut self, forget: &Forget<M>, time: u32) {
+        self.next.clear();
+        for at in 0..self.now.states.len() {
+            let state = self.now.states[at];
+            let smaller = forget(&self.states.states[state as usize], time);
+            let state = smaller.map_or(state, |it| self.states.number(it));
+            self.steps += self
+                .next
+                .insert(state, self.now.row(at), self.now.trails[at]);
+        }
+        std::mem::swap(&mut self.now, &mut self.next);
+        self.now.compact();
     }
 
     /// Extends the trail `from` by one call, and returns the new trail. Does nothing unless an order is requested.

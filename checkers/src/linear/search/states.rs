@@ -37,7 +37,7 @@ impl<'a, M: Model> States<'a, M> {
         states
     }
 
-    fn number(&mut self, state: M) -> u32 {
+    pub(super) fn number(&mut self, state: M) -> u32 {
         if let Some(number) = self.numbers.get(&state) {
             return *number;
         }
