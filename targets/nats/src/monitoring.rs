@@ -1,7 +1,7 @@
 //! Asks one server about its own copies of the streams. Ordinary requests cannot do this, because a stream's leader answers them.
 //! The request `JSZ` needs a login to the system account, which schism has only on servers that it started.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kit::{Digest, Node};
 use serde_json::{Value, json};
@@ -17,6 +17,24 @@ const CHECKED: &str = "checked";
 
 /// What a server reports about its JetStream.
 pub(crate) struct Report(Value);
+
+/// The streams that each server has had, by its name. A server that replaces another has a new name.
+#[derive(Debug, Default)]
+pub(crate) struct SeenStreams(BTreeMap<String, BTreeSet<String>>);
+
+impl SeenStreams {
+    /// Notes the streams of a report.
+    pub(crate) fn note(&mut self, report: &Report) {
+        let had = self.0.entry(report.0["server"].to_string()).or_default();
+        had.extend(report.named(false).map(|it| it.0.to_owned()));
+    }
+
+    /// Returns a stream that the server of a report has had, and has no more.
+    pub(crate) fn gone(&self, report: &Report) -> Option<&String> {
+        let mut had = self.0.get(&report.0["server"].to_string())?.iter();
+        had.find(|name| report.named(false).all(|it| it.0 != *name))
+    }
+}
 
 impl Report {
     /// Asks the server of a node. Fails if JetStream is off there. `system` is the access to the system account.
@@ -36,7 +54,10 @@ impl Report {
             .map_err(|ended| ended.text)?;
         match answer["data"]["disabled"] == true {
             true => Err(DISABLED.to_owned()),
-            false => Ok(Self(answer["data"].take())),
+            false => {
+                answer["data"]["server"] = answer["server"]["name"].take();
+                Ok(Self(answer["data"].take()))
+            }
         }
     }
 
@@ -206,6 +227,25 @@ mod tests {
         ];
         assert_eq!(lists(true), all);
         assert_eq!(lists(false), all[1..]);
+    }
+
+    #[test]
+    fn a_stream_is_gone_only_from_a_server_that_has_had_it() {
+        let mut seen = SeenStreams::default();
+        let mut gone = |server: &str, names: &[&str]| {
+            let streams = Vec::from_iter(names.iter().map(|it| json!({ "name": it })));
+            let report = Report(
+                json!({ "server": server, "account_details": [{ "stream_detail": streams }] }),
+            );
+            seen.note(&report);
+            seen.gone(&report).cloned()
+        };
+        assert_eq!(gone("n1", &["log", "chores_a"]), None);
+        assert_eq!(
+            [gone("n2", &[]), gone("n1+1", &[]), gone("n1", &["log"])],
+            [None, None, None]
+        );
+        assert_eq!(gone("n1", &["probe"]).as_deref(), Some("log"));
     }
 
     #[test]

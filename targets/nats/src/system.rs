@@ -12,13 +12,14 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Illness, Membership, Node,
     Password, Primaries, Processes, RemoteExt, Replicas, System, Upgrades,
 };
-use kit::{Login, Release, Server, Tls, Unhealthy};
+use kit::{Complaint, Login, Release, Server, Tls, Unhealthy};
+use parking_lot::Mutex;
 
 use crate::{
     Options, administration, configuration,
     connection::Access,
     health::{self, Behind, SPACE},
-    monitoring::Report,
+    monitoring::{Report, SeenStreams},
     options::Group,
     streams::Layout,
 };
@@ -75,6 +76,7 @@ pub(crate) struct Nats {
     pub(crate) layout: Arc<Layout>,
     /// Whether the consumer of [`health::make_witness`] was created.
     witnessed: AtomicBool,
+    seen: Mutex<SeenStreams>,
     password: Password,
     pub(crate) access: Arc<Access>,
     /// The access to the system account.
@@ -100,6 +102,7 @@ impl Nats {
             options: options.clone(),
             layout: Layout::new(SPACE, options.replicas_on(nodes.len()), release.settings()).into(),
             witnessed: AtomicBool::new(false),
+            seen: Mutex::default(),
             release,
             nodes,
             password,
@@ -117,7 +120,7 @@ impl Nats {
     }
 
     /// Checks that the durable consumers, and with them their streams, outlive all faults.
-    async fn witness(&self, node: &Node) -> Result<(), kit::Complaint> {
+    async fn witness(&self, node: &Node) -> Result<(), Complaint> {
         let link = self.access.open(node).await.map_err(String::from)?;
         // A single replica may be on another node, whose damaged files would excuse the loss.
         let replicated = self.replicas_each() > 1 || self.nodes.len() == 1;
@@ -132,21 +135,38 @@ impl Nats {
     /// Asks each server about its own state.
     fn reports(&self) -> Vec<(Node, Result<Report, String>)> {
         let ask = async |node: &Node| Report::of(&self.monitor, node).await;
-        kit::ask_all(&self.nodes, ANSWER, ask)
+        let reports = kit::ask_all(&self.nodes, ANSWER, ask);
+        for report in reports.iter().flat_map(|it| &it.1) {
+            self.seen.lock().note(report);
+        }
+        reports
     }
 
     /// Checks that each server runs JetStream, and then asks each whether all streams have all their replicas.
     fn healthy(&self) -> Result<(), Unhealthy> {
-        let mut reports = Vec::new();
+        let (mut reports, mut loss) = (Vec::new(), None);
         for (node, report) in self.reports() {
-            reports.push(report.map_err(Unhealthy::at(&node))?);
+            let report = report.map_err(Unhealthy::at(&node))?;
+            // Streams with fewer replicas may move.
+            if self.replicas_each() == self.nodes.len()
+                && let Some(stream) = self.seen.lock().gone(&report)
+            {
+                loss = Some(
+                    (
+                        node,
+                        Complaint::loss(format!("it has lost the stream {stream}")),
+                    )
+                        .into(),
+                );
+            }
+            reports.push(report);
         }
         let checked = Report::checked(&reports);
         let look = async |node: &Node| {
             health::look(&self.access.open(node).await?, &self.layout, &checked).await
         };
         let mut answers = kit::ask_all(&self.nodes, ANSWER, look).into_iter();
-        answers.try_for_each(|(node, answer)| match answer {
+        let looked = answers.try_for_each(|(node, answer)| match answer {
             Ok(None) => Ok::<_, Unhealthy>(()),
             Ok(Some(Behind { server, stream })) => {
                 let behind = self.nodes.iter().find(|other| other.name == server);
@@ -164,7 +184,8 @@ impl Nats {
                 })
             }
             Err(why) => Err((node, why).into()),
-        })
+        });
+        looked.map_err(|ill| loss.unwrap_or(ill))
     }
 }
 
@@ -191,6 +212,7 @@ impl System for Nats {
         kit::clear(cluster, self, &self.nodes)?;
         self.release.prepare(cluster)?;
         self.witnessed.store(false, Ordering::Relaxed);
+        *self.seen.lock() = SeenStreams::default();
         self.layout.consumers().clear();
         let check = self
             .release
@@ -255,10 +277,11 @@ impl System for Nats {
         let runs = || kit::all_run(cluster, self, &self.nodes);
         let is_new = !self.witnessed.load(Ordering::Relaxed);
         let healthy = || {
-            self.healthy().map_err(|ill| (ill.node, ill.why.into()))?;
+            self.healthy()?;
             let witness = async |node: &Node| self.witness(node).await;
             let mut answers = kit::ask_all(&self.nodes[..1], ANSWER, witness).into_iter();
-            answers.try_for_each(|(node, answer)| answer.map_err(|why| (node, why)))
+            answers
+                .try_for_each(|(node, answer)| answer.map_err(|why| Unhealthy::from((node, why))))
         };
         kit::check_health("NATS", LOG, within, healthy, runs)?;
         // A server that syncs late may lose the new consumer in a power failure, by design.
