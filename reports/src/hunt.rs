@@ -626,7 +626,13 @@ mod tests {
             })),
             ..Hunt::default()
         };
-        let ways = BTreeMap::from([("kill".to_owned(), (0, 2))]);
+        let ways = BTreeMap::from([(
+            "kill".to_owned(),
+            Strikes {
+                not_reached: 2,
+                ..Strikes::default()
+            },
+        )]);
         let page = hunt.page(&Map::from([("<script>".to_owned(), ways)]));
         let at = |text| page.find(text).unwrap();
         assert!(at(">bad<") < at(">meant<") && at(">meant<") < at("id=\"moments\""));

@@ -1,4 +1,4 @@
-//! Tests the audit at the end of a run: it passes a healthy cluster, and finds what a run without it misses.
+//! Tests the comparisons of the nodes' own data: they pass a healthy cluster, and find what a run without them misses.
 
 use serde_json::{Value, json};
 
@@ -49,6 +49,36 @@ fn only_an_audit_finds_a_server_that_cannot_read_its_own_data_and_that_data_is_k
     let mut archive = tar::Archive::new(zstd::Decoder::new(archive).expect("zstd"));
     let mut files = archive.entries().expect("tar").flatten();
     assert!(files.any(|it| it.path_bytes()[..] == *b"journal" && it.size() > 0));
+}
+
+#[test]
+#[ignore = "needs root, sshd, nft and etcd"]
+fn damage_that_the_next_restart_repairs_is_found_between_the_two() {
+    let _alone = root::alone(&["etcd"]);
+    let adapter = include_str!("../../examples/adapters/etcd-v2.http.yaml").replace(
+        "etcd --name",
+        r#"sh -c 'echo >>/run/starts; exec "$@"' sh etcd --name"#,
+    );
+    let restart = "episode plain n1, kill n1, elect n2 among n2+n3, read n2, settle";
+    for (key, damaged_start, code) in [("catalogue", 2, 1), ("digest", 2, 1), ("catalogue", 9, 0)] {
+        let shell = Shell::new();
+        let command = format!(
+            "sh -c 'echo tables 7 $(test $(wc -l </run/starts) = {damaged_start} && echo some || echo all)'"
+        );
+        shell.write("etcd.yaml", &format!("{adapter}{key}: {command}\n"));
+        let story = format!("{{ episodes: [{restart}, {restart}] }}");
+        let file = format!(
+            "{{ target: etcd.yaml, cluster: {{ lab: 3 }}, run: {{ rate: 50/s }}, schedule: {{ story: {story} }} }}"
+        );
+        shell.write("schism.yaml", &file);
+        shell.judged(&["run"]).code(code);
+        let verdict: Value = serde_json::from_str(&read(&shell, "verdict.json")).expect("JSON");
+        assert_eq!(
+            verdict["findings"][0]["code"] == "diverged",
+            code == 1,
+            "{verdict}"
+        );
+    }
 }
 
 mod nightly {

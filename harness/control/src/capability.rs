@@ -242,7 +242,7 @@ pub trait System: Send + Sync {
         None
     }
     /// Returns what each node itself lists of the system's objects, such as members, streams or tables, or `None` if the system has no
-    /// such lists. An audit compares them like [digests](Replicas::digests), when all nodes serve and no client writes.
+    /// such lists. They are compared like [digests](Replicas::digests), when all nodes serve and no client writes.
     ///
     /// Give a list a position only if it cannot change without that position. If the position is empty, a difference counts only once
     /// it has lasted for three times the recovery time.

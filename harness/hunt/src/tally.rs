@@ -198,6 +198,9 @@ impl Tally {
             {
                 let sign = match symptom.is_widespread() {
                     true => Sign::Widespread,
+                    false if symptom.is_in_history() && !symptom.is_of_a_watch() => {
+                        Sign::Harm(symptom.seen.harm)
+                    }
                     false => Sign::Symptom(symptom.id.clone()),
                 };
                 signs.insert(sign, (bug.clone(), symptom.workloads.clone()));

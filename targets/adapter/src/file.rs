@@ -217,7 +217,7 @@ pub(crate) struct Section {
     /// must agree.
     digest: Option<DigestCommand>,
     /// A command that prints a line `NAME DIGEST` or `NAME POSITION DIGEST` for each list that a node keeps, such as that of its
-    /// tables. An audit compares them.
+    /// tables. schism compares them in an audit, and after each episode with a restart.
     catalogue: Option<DigestCommand>,
     /// The setups in which the database keeps its promises. `schism hunt` draws from them.
     #[serde(default)]

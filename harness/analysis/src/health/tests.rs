@@ -86,6 +86,7 @@ fn unwell(overload: Option<&str>) -> Option<Unwell> {
         said: LastWords::default(),
         also_said: Vec::new(),
         overload: overload.map(str::to_owned),
+        is_loss: false,
     })
 }
 

@@ -281,6 +281,10 @@ impl Symptom {
         !CODES.contains(&self.finding.code.as_str())
     }
 
+    pub(crate) fn is_of_a_watch(&self) -> bool {
+        self.finding.workload.as_deref() == Some(Watches::NAME)
+    }
+
     /// Returns whether the nodes differ, or several workloads see the damage.
     pub(crate) fn is_widespread(&self) -> bool {
         self.workloads.len() > 1 || self.codes.iter().any(|it| it == DIVERGED)
@@ -384,10 +388,8 @@ pub(super) fn symptoms(
             signature,
         };
         let same = |other: &&mut Symptom| {
-            let is_of_a_watch =
-                |it: &Symptom| it.finding.workload.as_deref() == Some(Watches::NAME);
             let is_alike = has_diverged
-                || !(is_of_a_watch(other) || is_of_a_watch(&symptom))
+                || !(other.is_of_a_watch() || symptom.is_of_a_watch())
                 || !other.signature.is_empty() && other.signature == symptom.signature;
             let is_built_in = |it: &Symptom| {
                 it.finding.code == DIVERGED || it.is_in_history() && !is_own(&it.finding.code)

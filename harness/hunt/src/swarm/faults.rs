@@ -103,7 +103,8 @@ impl Swarm {
         let may_kill = self.is_free("faults") || self.config.faults.kinds().contains(&Kind::Kill);
         let can_move =
             draft.nodes > 1 && draft.abilities.operations.get(&Kind::MoveLeader) == Some(&true);
-        if may_kill && draft.setup.survives_audit(&draft.kinds, can_move) {
+        // A light cluster restarts and compares its nodes all the time.
+        if may_kill && !draft.is_light && draft.setup.survives_audit(&draft.kinds, can_move) {
             self.put(&mut draft.layers, "run.audit", true)?;
         }
         let has_episodes =
@@ -116,7 +117,7 @@ impl Swarm {
             true => now.left,
             false => now.longest.min((TIME * 2 / 3).max(now.overhead)),
         };
-        let time = (now.overhead * 3)
+        let time = (now.overhead * 2)
             .max(now.episode * EPISODES)
             .clamp(TIME, TIME * 5)
             .min(longest);
@@ -326,7 +327,10 @@ impl Swarm {
         let layers = &mut draft.layers;
         self.put(layers, "schedule", json!({ STORY: walk }))?;
         self.set_schedule_defaults(layers, &FOR_EPISODES)?;
-        if !can_be_read(layers.config()?.workload.0) {
+        if self.target.has_programs() {
+            // A program starts anew after each call of unknown outcome, and that takes more processor time than all its calls.
+            self.put(layers, "run.concurrency", "4n")?;
+        } else if !can_be_read(layers.config()?.workload.0) {
             // Each client may be a consumer.
             self.put(layers, "run.concurrency", "8n")?;
         }

@@ -13,15 +13,13 @@ use super::{Draft, HUNT, Swarm, WORKLOAD, allows};
 use crate::{repeat::shrink::sizes, tour};
 
 /// The calls in a second of all workloads together, and the fewest of each. Calls take the processor time that further clusters need.
-const RATES: [usize; 3] = [100, 400, 1000];
+const RATES: [(usize, f64); 3] = [(100, 4.0), (400, 1.5), (1000, 0.5)];
 const FEWEST: usize = 30;
 const READS: [f64; 3] = [0.1, 0.5, 0.8];
 /// The share of the mixes that have a workload.
-const MIXED: f64 = 0.8;
+const MIXED: f64 = 0.35;
 /// The setting with the calls that the workload `revisions` leaves out.
 const WITHOUT: &str = "workloads.revisions.without";
-/// The share of clusters with a single workload. Some levels can be checked only then.
-const ALONE: f64 = 0.1;
 /// The number of clusters that may fail to start with a workload which has never run, before it is left out.
 const MOST_FAILED_STARTS: u32 = 3;
 
@@ -135,14 +133,10 @@ impl Swarm {
 
     /// Draws the workloads of a live cluster, with their sizes and their rate. The first is the one that episodes steer.
     pub(super) fn mix(&self, draft: &mut Draft<'_>) -> Result<Vec<&'static str>, Failure> {
-        let (served, known, is_tour) = (
-            self.served(draft)?,
-            draft.now.known,
-            !draft.now.tour.is_empty(),
-        );
-        let is_slow = self.are_nodes_slow(draft.now);
-        let is_alone = self.is_free(WORKLOAD)
-            && (is_slow || draft.is_light || !is_tour && draft.sampler.chance(ALONE));
+        let (served, known) = (self.served(draft)?, draft.now.known);
+        // The tour begins with all workloads, because many bugs need no fault.
+        let has_all = draft.now.tour == [tour::ALL];
+        let is_alone = self.is_free(WORKLOAD) && (draft.is_light || self.are_nodes_slow(draft.now));
         let are_rivals = |one: &str, other: &str| {
             draft
                 .abilities
@@ -168,7 +162,7 @@ impl Swarm {
         let turn = sampler.visit("mix", "any") as usize % others.len();
         others.rotate_left(turn);
         for name in others.into_iter().filter(|_| !is_alone) {
-            let share = if is_tour { 1.0 } else { MIXED };
+            let share = if has_all { 1.0 } else { MIXED };
             // Of the workloads that may have kept a cluster from starting, one at a time shows which it is.
             let is_doubted = |it: &str| known.doubts.contains_key(it);
             let clashes = |it: &&str| {
@@ -185,18 +179,12 @@ impl Swarm {
         }
         all[1..].sort_unstable();
         draft.layers.set(WORKLOAD, all.join(AND).into(), HUNT)?;
-        let rate = draft.sampler.one(
-            "rate",
-            match (draft.is_light, is_tour) {
-                (true, _) => &RATES[..1],
-                (_, true) => &RATES[1..2],
-                _ => &RATES,
-            },
-        );
-        let rate = rate
-            .filter(|_| !is_slow)
-            .unwrap_or_default()
-            .max(FEWEST * all.len());
+        let rate = match draft.now.tour.is_empty() && !draft.is_light {
+            _ if self.are_nodes_slow(draft.now) => None,
+            true => draft.sampler.weighted("rate", &RATES),
+            false => Some(RATES[0].0),
+        };
+        let rate = rate.unwrap_or_default().max(FEWEST * all.len());
         self.put(&mut draft.layers, "run.rate", format!("{rate}/s"))?;
         self.put(
             &mut draft.layers,
@@ -284,7 +272,10 @@ impl Swarm {
     fn sizes(
         &self,
         Draft {
-            sampler, layers, ..
+            sampler,
+            layers,
+            now,
+            ..
         }: &mut Draft<'_>,
         name: &'static str,
         contend: bool,
@@ -299,7 +290,7 @@ impl Swarm {
         for setting in ["keys", "accounts"] {
             sizes.extend(usual(setting).map(|n| match name {
                 // Controllers have hundreds of watches on one connection.
-                Watches::NAME => (setting, vec![n, n * 100]),
+                Watches::NAME if now.tour.is_empty() => (setting, vec![n, n * 100]),
                 _ if contend => (setting, vec![n.div_ceil(2).max(2)]),
                 // Transactions that conflict seldom get as far as a commit on several shards.
                 _ if self.survey.led_groups > 1 => (setting, vec![n * 2, n * 8]),

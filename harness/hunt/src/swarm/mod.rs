@@ -587,6 +587,15 @@ impl Swarm {
                 "--replication needs several nodes, but with these options the target has only setups for a single server",
             ));
         }
+        // A setup may serve only workloads that are left out.
+        let is_useful = |(_, number, _): &(_, usize, usize)| {
+            let is_in = |it: &String| !now.known.left_out.contains(&Feature::Workload(it.clone()));
+            let workloads = &self.setups[*number].workloads;
+            workloads.is_empty() || workloads.iter().any(is_in)
+        };
+        if all.iter().any(is_useful) {
+            all.retain(is_useful);
+        }
         // A single server starts on a state in a fraction of the time that a cluster needs.
         let fewest = all.iter().map(|(.., nodes)| *nodes).min();
         all.retain(|(.., nodes)| turn.is_none_or(|it| !it.is_first) || Some(*nodes) == fewest);

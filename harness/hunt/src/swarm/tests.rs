@@ -196,7 +196,7 @@ fn hosts_get_little_load_and_their_usual_timers_once_the_first_cluster_has_given
         "etcd",
         &[("cluster.lab", Value::Null), ("cluster.nodes", names)],
     );
-    let full = (false, "400/s".to_owned(), true);
+    let full = (false, "270/s".to_owned(), true);
     assert_eq!(drawn(&hosts, false), full);
     assert_eq!(drawn(&hosts, true), (true, "30/s".to_owned(), false));
     assert_eq!(drawn(&swarm("etcd", &[]), true), full);
@@ -259,16 +259,21 @@ fn the_rest_of_the_tour_does_without_what_is_left_out() {
     let plan = swarm
         .draw(&mut Sampler::new(Seed(7), Drawn::new()), &now)
         .unwrap();
-    assert!(
-        plan.is_tour && plan.workloads.len() == 8 && plan.features.is_disjoint(&known.left_out)
-    );
+    assert!(plan.is_tour && plan.features.is_disjoint(&known.left_out));
     let config = plan.layers.config().unwrap();
     let written = format!("{:?} {:?}", config.schedule, config.faults);
     assert!(
         written.contains("maintenance defragment") && !written.contains("compact"),
         "{written}"
     );
-    assert!(plan.layers.is_set("workloads.revisions.without"));
+    let tour = [tour::ALL.to_owned()];
+    let plan = swarm
+        .draw(
+            &mut Sampler::new(Seed(7), Drawn::new()),
+            &Situation { tour: &tour, ..now },
+        )
+        .unwrap();
+    assert!(plan.workloads.len() == 8 && plan.layers.is_set("workloads.revisions.without"));
 }
 
 #[cfg(feature = "usual")]
@@ -402,7 +407,7 @@ fn what_a_known_bug_needs_is_left_out_and_a_doubted_workload_has_no_doubted_comp
         ..KnownSymptoms::default()
     });
     assert!(
-        usual.iter().all(|it| *it > 25) && [fewer[0], fewer[2], fewer[3], fewer[4]] == [0; 4],
+        usual.iter().all(|it| *it > 5) && [fewer[0], fewer[2], fewer[3], fewer[4]] == [0; 4],
         "{usual:?} {fewer:?}"
     );
     assert!(

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cause::Harm;
 use reports::{
     across::Fingerprint,
     hunt::{Feature, LeftOut},
@@ -28,6 +29,9 @@ const RETRIAL: usize = 16;
 pub(super) enum Sign {
     /// Nodes differ, or several workloads see damage. What shows first is a matter of chance.
     Widespread,
+    /// Calls show this harm, for which each workload has a code of its own.
+    Harm(Harm),
+    /// A failure of a node, or an anomaly of a watch.
     Symptom(Fingerprint),
 }
 
@@ -219,7 +223,7 @@ mod tests {
             .flat_map(|it| (0..5).map(move |seed| (it.clone(), seed)))
         {
             let (failed, left_out) = hunt(&[Some(trigger.clone())], seed);
-            assert!(failed.len() <= 9, "{trigger} {seed}: {failed:?}");
+            assert!(failed.len() < 15, "{trigger} {seed}: {failed:?}");
             (sightings, hunts) = (sightings + failed.len(), hunts + 1);
             exact += usize::from(left_out == [trigger]);
         }
