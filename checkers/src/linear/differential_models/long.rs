@@ -119,3 +119,29 @@ fn registers_of_which_one_is_stale_among_many_that_are_never_read() {
     });
     judges::<Cells>(each.collect(), TxnReturn::new([Seen::Value(CALLS - 17)]));
 }
+
+#[test]
+fn a_list_that_changes_its_order_among_many_whose_orders_are_open() {
+    let step = |key, op| TxnStep {
+        key: Key::Int(key),
+        op,
+    };
+    let txn = |steps: &[TxnStep]| TxnCall(steps.iter().cloned().collect());
+    let mut calls = Vec::new();
+    // The four appends to a list overlap, and it is read only after those to three more lists.
+    for key in 0..CALLS / 8 {
+        let append = |v| txn(&[step(-1, TxnOp::Write(0)), step(key, TxnOp::Append(v))]);
+        calls.extend((1..=4).map(|v| (append(key * 4 + v), TxnReturn::default())));
+        let list = Vec::from_iter((1..=4).map(|v| (key - 3) * 4 + v));
+        let read = txn(&[step(key - 3, TxnOp::Read)]);
+        calls.extend(std::iter::repeat_n(
+            (read, TxnReturn::new([Seen::List(&list)])),
+            if key < 3 { 0 } else { AT_ONCE },
+        ));
+    }
+    let last = (CALLS / 8 - 4) * 4;
+    judges::<Cells>(
+        calls,
+        TxnReturn::new([Seen::List(&[2, 1, 3, 4].map(|v| last + v))]),
+    );
+}

@@ -4,7 +4,11 @@
 //! Two keys are connected if one transaction uses both. Keys that are connected, directly or through other keys, are judged
 //! together as one object. Keys that are not connected to each other are judged separately.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    hash::{Hash, Hasher},
+    sync::Arc,
+};
 
 use history::{Key, Operation, Seen, Span, StandIns, Txn, TxnCall, TxnOp, TxnReturn};
 
@@ -24,17 +28,65 @@ use crate::linear::{
 pub struct Cells {
     initial: Option<i64>,
     registers: BTreeMap<Key, i64>,
-    lists: BTreeMap<Key, Arc<Vec<i64>>>,
+    lists: BTreeMap<Key, List>,
+    prefixes: Option<Prefixes>,
+}
+
+/// A list that is not empty.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+enum List {
+    Whole(Vec<i64>),
+    /// Its number among the [`Prefixes`]. All lists that no read will ever see are equal, and have none.
+    Prefix(Option<u32>),
+}
+
+/// The prefixes of all lists that were read, as a trie whose root is 0. All states of a search share it.
+#[derive(Debug, Clone)]
+struct Prefixes(Arc<FastMap<(u32, i64), u32>>);
+
+impl Prefixes {
+    fn extended(&self, prefix: u32, value: i64) -> Option<u32> {
+        self.0.get(&(prefix, value)).copied()
+    }
+}
+
+impl PartialEq for Prefixes {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for Prefixes {}
+
+impl Hash for Prefixes {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
 impl Cells {
     fn has(&self, key: &Key, seen: &Seen<'_>) -> bool {
         let value = self.registers.get(key).copied().or(self.initial);
-        let list = self.lists.get(key).map_or(&[][..], |it| it);
-        match seen {
-            Seen::Nothing => value.is_none_or(|v| v == StandIns::NIL) && list.is_empty(),
-            Seen::Value(v) => value == Some(*v),
-            Seen::List(seen) => list == *seen,
+        match (seen, self.lists.get(key), &self.prefixes) {
+            (Seen::Nothing, list, _) => value.is_none_or(|v| v == StandIns::NIL) && list.is_none(),
+            (Seen::Value(v), ..) => value == Some(*v),
+            (Seen::List(seen), None, _) => seen.is_empty(),
+            (Seen::List(seen), Some(List::Whole(list)), _) => list == seen,
+            (Seen::List(seen), Some(List::Prefix(Some(number))), Some(all)) => {
+                seen.iter().try_fold(0, |at, v| all.extended(at, *v)) == Some(*number)
+            }
+            (Seen::List(_), Some(List::Prefix(_)), _) => false,
+        }
+    }
+
+    fn append(&mut self, key: &Key, value: i64) {
+        let empty = match self.prefixes {
+            Some(_) => List::Prefix(Some(0)),
+            None => List::Whole(Vec::new()),
+        };
+        match self.lists.entry(key.clone()).or_insert(empty) {
+            List::Whole(list) => list.push(value),
+            List::Prefix(number) => {
+                *number = number.and_then(|it| self.prefixes.as_ref()?.extended(it, value));
+            }
         }
     }
 }
@@ -47,9 +99,7 @@ impl Model for Cells {
         let mut reads = ret.map(TxnReturn::reads);
         for step in &call.0 {
             match step.op {
-                TxnOp::Append(v) => {
-                    Arc::make_mut(next.lists.entry(step.key.clone()).or_default()).push(v)
-                }
+                TxnOp::Append(v) => next.append(&step.key, v),
                 TxnOp::Write(v) => {
                     next.registers.insert(step.key.clone(), v);
                 }
@@ -62,6 +112,22 @@ impl Model for Cells {
             }
         }
         Some(next)
+    }
+
+    fn foreseeing<'a>(self, answers: impl Iterator<Item = &'a TxnReturn>) -> Self {
+        let mut trie = FastMap::default();
+        for seen in answers.flat_map(TxnReturn::reads) {
+            let Seen::List(list) = seen else { continue };
+            let mut at = 0;
+            for value in list {
+                let new = trie.len() as u32 + 1;
+                at = *trie.entry((at, *value)).or_insert(new);
+            }
+        }
+        Self {
+            prefixes: Some(Prefixes(Arc::new(trie))),
+            ..self
+        }
     }
 
     /// A key is forgotten after its last read.

@@ -65,6 +65,8 @@ use super::{
 use crate::Budget;
 
 const NONE: u32 = u32::MAX;
+/// The number of states that are kept besides the present ones, for a model that forgets.
+const PAST_STATES: usize = if cfg!(test) { 4 } else { 1000 };
 /// The successive bounds on the number of configurations: one for the first search, and one for each repetition.
 pub(super) const WIDTHS: [usize; 5] = [8, 16, 32, 128, 512];
 
@@ -232,10 +234,16 @@ impl<'a, M: Model> Search<'a, M> {
     /// Replaces each state with a smaller one that does as well after this time. Configurations that differed only in the past become one.
     fn forget(&mut self, forget: &Forget<M>, time: u32) {
         self.next.clear();
+        // Past states never come again, so the table of states is emptied from time to time.
+        let old = (self.states.states.len() > PAST_STATES + self.now.states.len()).then(|| {
+            self.reach.clear();
+            self.states.take()
+        });
         for at in 0..self.now.states.len() {
-            let state = self.now.states[at];
-            let smaller = forget(&self.states.states[state as usize], time);
-            let state = smaller.map_or(state, |it| self.states.number(it));
+            let number = self.now.states[at];
+            let state = &old.as_ref().unwrap_or(&self.states.states)[number as usize];
+            let new = forget(state, time).or_else(|| old.is_some().then(|| state.clone()));
+            let state = new.map_or(number, |it| self.states.number(it));
             self.steps += self
                 .next
                 .insert(state, self.now.row(at), self.now.trails[at]);

@@ -37,6 +37,13 @@ impl<'a, M: Model> States<'a, M> {
         states
     }
 
+    /// Empties the table, and returns its states.
+    pub(super) fn take(&mut self) -> Vec<M> {
+        self.numbers.clear();
+        self.next.clear();
+        std::mem::take(&mut self.states)
+    }
+
     pub(super) fn number(&mut self, state: M) -> u32 {
         if let Some(number) = self.numbers.get(&state) {
             return *number;
