@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Times each interface of schism at a usual size and at ten times that, and prints a table in Markdown.
 
-    benches/interfaces/measure.py target/release/schism
+    benches/interfaces/timings.py target/release/schism
 
 Each figure is the time of a whole process or request. If that is less than a second, it is the best of three.
 """
@@ -20,14 +20,14 @@ from functools import partial
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-import histories  # noqa: E402
+import histories
 
-STORE = Path(__file__).resolve().with_name("store.py")
+STORE = Path(__file__).resolve().with_name("registers.py")
 # The usual numbers of calls in a history, and of runs in a folder.
 CALLS, RUNS = 20_000, 100
 # The seconds after which a command counts as too slow.
 LIMIT = 60
-ADAPTERS = {
+ADAPTERS: dict[str, dict[str, object]] = {
     "HTTP adapter": {"ops": {"read": {"get": "/{key}", "value": "$"}, "write": {"put": "/{key}/{value}"}}},
     "program adapter": {"stdio": f"{sys.executable} {STORE} stdio"},
 }
@@ -136,7 +136,7 @@ class Bench:
         yield "`index --rebuild`", lambda: self.time("--runs", self.many(), "index", "--rebuild")
         yield "`merge`", self.merge
 
-    def calls(self, adapter: object) -> str:
+    def calls(self, adapter: dict[str, object]) -> str:
         """Returns the rate of one client that calls as fast as it can, for one second or for ten."""
         (self.folder / "store.yaml").write_text(json.dumps(adapter))
         with subprocess.Popen([sys.executable, STORE], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as server:
