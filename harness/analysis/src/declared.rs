@@ -1,6 +1,6 @@
 //! Joins a workload that an adapter declares with its model. The workload gets the user's name, and runs like any other.
 //!
-//! A declaration is known only while its adapter is in use. So a run [keeps](kept) all that it takes to judge its history again.
+//! A declaration is known only while its adapter is in use. So a run keeps all that it takes to judge its history again.
 
 pub(crate) mod kept;
 
