@@ -109,7 +109,7 @@ impl Sampler {
 
     /// Counts a value that was chosen otherwise. Returns how often it came before.
     pub(super) fn visit(&mut self, setting: &str, value: &str) -> u64 {
-        let before = self.visits(setting, value);
+        let before = self.times(&format!("{setting}={value}"));
         self.put_off(setting, value, 1);
         before
     }
@@ -119,11 +119,6 @@ impl Sampler {
         self.drawn
             .get(&format!("{setting}={value}"))
             .map_or(0, |n| *n)
-    }
-
-    /// Returns what [`visit`](Self::visit) would, without counting.
-    pub(super) fn visits(&self, setting: &str, value: &str) -> u64 {
-        self.times(&format!("{setting}={value}"))
     }
 
     fn times(&self, key: &str) -> u64 {

@@ -11,11 +11,8 @@ use reports::hunt::Feature;
 use serde_json::{Map, Value, json};
 use workloads::{Jobs, Workload as _};
 
-use super::{Draft, HUNT, Situation, Swarm};
-use crate::{
-    sampler::Sampler,
-    setup::{Progress, RARE},
-};
+use super::{Draft, HUNT, Swarm};
+use crate::setup::{Progress, RARE};
 
 /// The usual time of a cluster. A system that starts or fails over slowly keeps it for up to five times as long.
 const TIME: Duration = Duration::from_secs(30);
@@ -31,8 +28,6 @@ const LAG: f64 = 0.1;
 const PATIENT: (Duration, Duration) = (Duration::from_secs(12), Duration::from_secs(30));
 /// The time after which the others give up. Many faults last longer, so the server finds requests that nobody waits for.
 const IMPATIENT: &str = "2s";
-/// The name under which the sampler counts the clusters that might have been light.
-const LIGHT: &str = "light";
 /// The setting that makes power losses silent.
 const SILENT: &str = "run.silent_power";
 /// The time to recover after a silent power loss. By default, a replica of MySQL, PostgreSQL or Redis gives up a silent peer after a minute.
@@ -46,10 +41,6 @@ impl Draft<'_> {
             .flatten()
             .any(|it| *it == progress)
     }
-}
-
-fn is_light_turn(now: &Situation<'_>, clusters: u64) -> bool {
-    clusters % if now.has_unstruck { 2 } else { 4 } == 1
 }
 
 impl Swarm {
@@ -94,17 +85,13 @@ impl Swarm {
             && [Kind::Disk, Kind::LoseUnsynced]
                 .iter()
                 .any(|it| draft.kinds.contains(it));
+        let every = if now.has_unstruck { 2 } else { 4 };
         sees_files
             && self.has_episodes()
             && self.is_free("faults")
             && now.tour.is_empty()
             && !now.needs_several
-            && is_light_turn(now, draft.sampler.visit(LIGHT, "due"))
-    }
-
-    /// Returns whether the next live cluster is to strike file operations that lack their strikes on one node of several, or on all.
-    pub(super) fn are_strikes_due(sampler: &Sampler, now: &Situation<'_>) -> bool {
-        now.has_unstruck && is_light_turn(now, sampler.visits(LIGHT, "due"))
+            && draft.sampler.visit("light", "due") % every == 1
     }
 
     /// Sets the load, the faults and the schedule. Returns the kinds of fault with which the cluster begins.

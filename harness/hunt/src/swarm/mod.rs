@@ -580,9 +580,7 @@ impl Swarm {
         }
         let best = all.iter().map(|(distance, ..)| *distance).min();
         all.retain(|(distance, ..)| Some(*distance) == best);
-        let wants_several =
-            now.strikes_several || turn.is_none() && Self::are_strikes_due(sampler, now);
-        if wants_several && all.iter().any(|(.., nodes)| *nodes > 1) {
+        if now.strikes_several && all.iter().any(|(.., nodes)| *nodes > 1) {
             all.retain(|(.., nodes)| *nodes > 1);
         } else if now.needs_several {
             return Err(Failure::usage(

@@ -288,7 +288,7 @@ fn every_other_cluster_is_light_until_each_file_operation_is_struck() {
         let mut sampler = Sampler::new(Seed(7), Drawn::new());
         let plans = (0..8).map(|_| swarm.attempt(&mut sampler, &now, None).unwrap());
         plans
-            .filter(|it| it.is_light && it.workloads.len() == 1 && (it.nodes > 1 || !has_unstruck))
+            .filter(|it| it.is_light && it.workloads.len() == 1)
             .count()
     });
     assert_eq!(light, [4, 2]);
