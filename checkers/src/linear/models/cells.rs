@@ -4,14 +4,11 @@
 //! Two keys are connected if one transaction uses both. Keys that are connected, directly or through other keys, are judged
 //! together as one object. Keys that are not connected to each other are judged separately.
 
-use std::{
-    collections::BTreeMap,
-    hash::{Hash, Hasher},
-    sync::Arc,
-};
+use std::collections::BTreeMap;
 
 use history::{Key, Operation, Seen, Span, StandIns, Txn, TxnCall, TxnOp, TxnReturn};
 
+use super::shared::Shared;
 use crate::linear::{
     Calls, Effect, Forget, Marks, Model, Names, Object, Problem, once, prepare::FastMap,
 };
@@ -40,26 +37,14 @@ enum List {
     Prefix(Option<u32>),
 }
 
-/// The prefixes of all lists that were read, as a trie whose root is 0. All states of a search share it.
-#[derive(Debug, Clone)]
-struct Prefixes(Arc<FastMap<(u32, i64), u32>>);
+/// The prefixes of all lists that were read, as a trie whose root is 0.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct Prefixes(Shared<FastMap<(u32, i64), u32>>);
 
 impl Prefixes {
     fn extended(&self, prefix: u32, value: i64) -> Option<u32> {
         self.0.get(&(prefix, value)).copied()
     }
-}
-
-impl PartialEq for Prefixes {
-    fn eq(&self, _: &Self) -> bool {
-        true
-    }
-}
-
-impl Eq for Prefixes {}
-
-impl Hash for Prefixes {
-    fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
 impl Cells {
@@ -125,7 +110,7 @@ impl Model for Cells {
             }
         }
         Self {
-            prefixes: Some(Prefixes(Arc::new(trie))),
+            prefixes: Some(Prefixes(Shared::new(trie))),
             ..self
         }
     }

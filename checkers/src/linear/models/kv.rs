@@ -1,15 +1,13 @@
 //! The sequential model of a string that clients can read (get), replace (put), and append to. The linearizability checker uses it.
 
-use std::{
-    hash::{Hash, Hasher},
-    sync::Arc,
-};
+use std::sync::Arc;
 
 use history::{
     Key, Outcome, Span,
     ops::{Kv, KvCall, KvOp, KvReturn},
 };
 
+use super::shared::Shared;
 use crate::linear::{Calls, Effect, Marks, Model, Names, Object, once};
 
 /// The content of one key of a store.
@@ -22,11 +20,11 @@ use crate::linear::{Calls, Effect, Marks, Model, Names, Object, once};
 /// The search is faster if there are fewer distinct states. Call a text *unseen* if it is not a prefix of any text that a get
 /// returned. An unseen text matches no get, even after further appends, so all unseen texts count as one state. All other texts
 /// are stored as positions in the returned texts.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Text {
     has: Has,
     /// The texts that gets return, sorted and without duplicates.
-    seen: Arc<[Arc<str>]>,
+    seen: Shared<Vec<Arc<str>>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -46,22 +44,8 @@ impl Default for Text {
     fn default() -> Self {
         Self {
             has: Has::Whole("".into()),
-            seen: Arc::new([]),
+            seen: Shared::default(),
         }
-    }
-}
-
-impl PartialEq for Text {
-    fn eq(&self, other: &Self) -> bool {
-        self.has == other.has
-    }
-}
-
-impl Eq for Text {}
-
-impl Hash for Text {
-    fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.has.hash(hasher);
     }
 }
 
@@ -123,7 +107,7 @@ impl Model for Text {
         };
         Some(Self {
             has,
-            seen: Arc::clone(&self.seen),
+            seen: self.seen.clone(),
         })
     }
 
@@ -140,7 +124,7 @@ impl Model for Text {
         texts.dedup();
         let mut told = Self {
             has: Has::Unseen,
-            seen: texts.into(),
+            seen: Shared::new(texts),
         };
         told.has = told.replaced(&whole);
         told
@@ -223,7 +207,7 @@ mod tests {
                 .collect();
             let mut whole = [(); 2].map(|()| Text {
                 has: Has::Whole(text(&mut rng, 2)),
-                seen: Arc::new([]),
+                seen: Shared::default(),
             });
             let mut told = whole.clone().map(|text| text.foreseeing(seen.iter()));
             for _ in 0..6 {

@@ -31,6 +31,7 @@ mod queue;
 mod register;
 mod semaphore;
 mod set;
+mod shared;
 mod stack;
 
 use history::Codec;

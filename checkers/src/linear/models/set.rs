@@ -1,17 +1,14 @@
 //! Two sequential models of sets, for linearizability checks. In `Elements`, a read returns the whole set. `Membership` has the
 //! operations `add`, `remove` and `contains`, each on a single element.
 
-use std::{
-    collections::BTreeSet,
-    hash::{Hash, Hasher},
-    sync::Arc,
-};
+use std::collections::BTreeSet;
 
 use history::{
     Outcome, Span,
     ops::{Members, MembersCall, MembersOp, MembersReturn, Set, SetCall, SetOp, SetReturn},
 };
 
+use super::shared::Shared;
 use crate::linear::{
     Calls, Effect, Forget, Marks, Model, NEVER, Names, Object, Problem, distinct::Decision, once,
     prepare::FastMap, shortcut,
@@ -29,30 +26,16 @@ pub struct Elements {
 }
 
 /// The elements whose additions have returned. All states of a search at one time have them, so they share one table.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 struct Settled {
     /// The place of each element in the order in which the additions return.
-    places: Arc<FastMap<i64, usize>>,
+    places: Shared<FastMap<i64, usize>>,
     count: usize,
 }
 
 impl Settled {
     fn contains(&self, element: i64) -> bool {
         self.places.get(&element).is_some_and(|it| *it < self.count)
-    }
-}
-
-impl PartialEq for Settled {
-    fn eq(&self, other: &Self) -> bool {
-        self.count == other.count
-    }
-}
-
-impl Eq for Settled {}
-
-impl Hash for Settled {
-    fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.count.hash(hasher);
     }
 }
 
@@ -89,12 +72,12 @@ impl Model for Elements {
             let next = places.len();
             *places.entry(*v).or_insert(next) == next
         });
-        let places = Arc::new(places);
+        let places = Shared::new(places);
         Some(Box::new(move |state, time| {
             let count = added.partition_point(|(end, _)| *end <= time);
             (count > state.settled.count).then(|| {
                 let settled = Settled {
-                    places: Arc::clone(&places),
+                    places: places.clone(),
                     count,
                 };
                 let others = state
