@@ -37,7 +37,7 @@ type Cells = Iterator[tuple[str, Callable[[], str]]]
 
 
 def timed(work: Callable[[], object]) -> str:
-    """Formats the time of some work, or why it has none."""
+    """Formats the time of some work. A command that fails ends the benchmark."""
     times: list[float] = []
     while len(times) < 3 and sum(times[:1]) < 1:
         began = time.monotonic()
@@ -46,8 +46,7 @@ def timed(work: Callable[[], object]) -> str:
         except subprocess.TimeoutExpired:
             return f"over {LIMIT} s"
         except subprocess.CalledProcessError as error:
-            print(error.stdout, error.stderr, file=sys.stderr)
-            return f"exit code {error.returncode}"
+            sys.exit(f"{error}\n{error.stdout}{error.stderr}")
         times.append(time.monotonic() - began)
     return f"{min(times):.2f} s"
 

@@ -33,7 +33,7 @@ pub const FILE: &str = "cause.json";
 /// The number of faults before a finding that are suspected if its calls point to none.
 const LAST: usize = 3;
 /// What was seen if a health check has found something gone.
-const LOST_FOR_GOOD: &str = "The system has failed for good";
+const FAILED_FOR_GOOD: &str = "The system has failed for good";
 
 /// Returns what experiments have shown about a run.
 pub fn diagnosis(dir: &Path) -> Option<Diagnosis> {
@@ -267,7 +267,7 @@ impl<'a> RunFacts<'a> {
         };
         Occurrence {
             harm,
-            headline: Some(loss.map_or(harm.headline(found), |_| LOST_FOR_GOOD)),
+            headline: Some(loss.map_or(harm.headline(found), |_| FAILED_FOR_GOOD)),
             detail,
             diagnosis,
             // Under a failing disk, the repeats prove nothing.
