@@ -132,7 +132,11 @@ fn a_dry_run_refuses_what_cannot_work() {
         (json!({ "check": "exit 0" }), "mix", "workloads.command.run"),
         (json!({ "run": "exit 0" }), "mix", "workloads.command.check"),
         (json!({ "violation": [0] }), "mix", "from 1 to 125"),
-        (json!({ "run": "a", "check": "b" }), "story", "single calls"),
+        (
+            json!({ "run": "a", "check": "b" }),
+            "story",
+            "single operations",
+        ),
     ] {
         configure(&shell, command);
         let args = [

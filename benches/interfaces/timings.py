@@ -142,14 +142,14 @@ class Bench:
             at = f"127.0.0.1:{next(iter(server.stdout or [])).strip()}"
             self.schism("--runs", "calls", "run", "store.yaml", "--at", at, "--rate", "unlimited", "--concurrency", "1", "--time", f"{self.factor}s")
         lines = (self.folder / "calls/latest/history.jsonl").read_text().count("\n")
-        return f"{lines / 2 / self.factor:,.0f} calls/s"
+        return f"{lines / 2 / self.factor:,.0f} ops/s"
 
     def cells(self) -> Cells:
         """Yields all rows."""
         yield from self.files()
         yield from self.runs()
         for label, adapter in ADAPTERS.items():
-            yield f"calls: {label}", partial(self.calls, {"adapter": "store", "port": 1, **adapter})
+            yield f"operations: {label}", partial(self.calls, {"adapter": "store", "port": 1, **adapter})
 
 
 def main() -> None:

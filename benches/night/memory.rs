@@ -47,7 +47,7 @@ impl kit::Product for Memory {
         "a store in the memory of schism itself; the addresses of --at only name its nodes";
     const OPTIONS: &'static [(&'static str, &'static str)] = &[(
         "mistake_at",
-        "the number of the call at which the store spoils its oldest data; 0 for never",
+        "the number of the operation at which the store spoils its oldest data; 0 for never",
     )];
 
     const ATTACHES: bool = true;

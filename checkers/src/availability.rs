@@ -23,9 +23,9 @@ pub struct Available<'a> {
 impl Available<'_> {
     fn required(self) -> String {
         match self.share >= 1.0 {
-            true => "every call".to_owned(),
+            true => "every operation".to_owned(),
             false => format!(
-                "at least {}% of the calls",
+                "at least {}% of the operations",
                 (self.share * 1e8).round() / 1e6
             ),
         }
@@ -42,7 +42,7 @@ impl TableChecker for Available<'_> {
     }
 
     fn limits(&self) -> &'static str {
-        "a call whose answer came after its deadline counts as failed; one that failed on a bad link of the clients does not count"
+        "an operation whose answer came after its deadline counts as failed; one that failed on a bad link of the clients does not count"
     }
 
     fn check(&self, calls: &Classified<'_>) -> Verdict {
@@ -94,10 +94,10 @@ impl Available<'_> {
         };
         let span = history.row(first);
         Verdict::Fail(vec![Finding {
-            title: "too few calls succeeded".to_owned(),
+            title: "too few operations succeeded".to_owned(),
             property: "available".to_owned(),
             explanation: format!(
-                "{served} of {all} calls succeeded ({}%), but {} had to. This was the first that did not: {}",
+                "{served} of {all} operations succeeded ({}%), but {} had to. This was the first that did not: {}",
                 (share * 1e4).floor() / 1e2,
                 self.required(),
                 words::call(history, first)

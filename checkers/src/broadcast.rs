@@ -231,7 +231,7 @@ impl Sent {
                 Some(failed) if self.failed.contains(v) => {
                     findings.add("aborted-read", &[at, *failed], || {
                         let text = format!("{} {}", got(), words.call(*failed));
-                        told("message of a failed call", text, UNLESS_MISREPORTED)
+                        told("message of a failed operation", text, UNLESS_MISREPORTED)
                     });
                 }
                 Some(_) => {}

@@ -86,7 +86,7 @@ fn parts() -> [Part; 13] {
         ),
         (
             "Collections, counters, accounts and locks",
-            "Each is checked against the answers that its clients received, without ordering all calls.",
+            "Each is checked against the answers that its clients received, without ordering all operations.",
             collections::rows(),
         ),
         (

@@ -233,7 +233,7 @@ impl Coverage {
         }
         if let Some(fault) = self.faults.iter().find(|f| f.was_not_reached()) {
             let what = format!(
-                "{} was not injected, because that moment was not reached",
+                "{} was not injected, because that trigger point was not reached",
                 fault.label()
             );
             return Err(("no-faults", what));
@@ -289,7 +289,7 @@ impl Coverage {
                 let silent = silent.join(" and ");
                 evidence
                     .notes
-                    .push(format!("no calls were made to {silent} during {what}"));
+                    .push(format!("no operations were sent to {silent} during {what}"));
                 continue;
             }
             inside += n;
@@ -304,7 +304,7 @@ impl Coverage {
                 if before && after {
                     outlived += 1;
                     note.push_str(
-                        ", which hit most or all nodes; calls succeeded before and after it",
+                        ", which hit most or all nodes; operations succeeded before and after it",
                     );
                 }
             }
@@ -312,7 +312,7 @@ impl Coverage {
         }
         if outlived > 0 {
             evidence.counts.push((
-                "outages with successful calls before and after".to_owned(),
+                "outages with successful operations before and after".to_owned(),
                 outlived,
             ));
             return Ok(());
@@ -321,7 +321,7 @@ impl Coverage {
             return Err((
                 "no-calls-around-outage",
                 format!(
-                    "every fault hit most or all nodes, and none had successful calls both before and after it (number of such faults: {outages})"
+                    "every fault hit most or all nodes, and none had successful operations both before and after it (number of such faults: {outages})"
                 ),
             ));
         }
@@ -329,7 +329,7 @@ impl Coverage {
             return Err((
                 "side-not-asked",
                 format!(
-                    "one side received no calls during any fault that took effect (number of such faults: {unasked})"
+                    "one side received no operations during any fault that took effect (number of such faults: {unasked})"
                 ),
             ));
         }

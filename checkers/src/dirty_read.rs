@@ -86,7 +86,7 @@ impl Checker<Documents> for CommittedReads {
     }
 
     fn limits(&self) -> &'static str {
-        "sound if strong reads are linearizable; complete for violations that one strong read and one earlier call prove"
+        "sound if strong reads are linearizable; complete for violations that one strong read and one earlier operation prove"
     }
 
     fn check(&self, history: &History<Documents>, _: Budget) -> Verdict {

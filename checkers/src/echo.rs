@@ -24,11 +24,11 @@ impl Checker<Echo> for Repeats {
     }
 
     fn decides(&self) -> String {
-        "every answer repeats the text of its call".to_owned()
+        "every answer repeats the text of its operation".to_owned()
     }
 
     fn limits(&self) -> &'static str {
-        "sound and complete for the calls that were answered"
+        "sound and complete for the operations that were answered"
     }
 
     fn check(&self, history: &History<Echo>, _: Budget) -> Verdict {

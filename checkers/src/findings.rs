@@ -28,7 +28,7 @@ pub(crate) struct Told {
 /// The confidence of a finding whose calls prove the violation, whatever the other calls of the history did.
 pub(crate) const CERTAIN: &str = "certain";
 /// The confidence of a finding that would be wrong if a call was reported as failed but took effect.
-pub(crate) const UNLESS_MISREPORTED: &str = "certain unless a failed call was misreported";
+pub(crate) const UNLESS_MISREPORTED: &str = "certain unless a failed operation was misreported";
 
 /// The findings about one property.
 pub(crate) struct Findings<'a> {

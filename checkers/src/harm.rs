@@ -161,7 +161,7 @@ pub const SEEN: [(&str, &str); 25] = [
     ("non-monotonic-read", "A read goes back to an older value"),
     ("reads-went-back", "A read goes back to an older value"),
     ("revision-backwards", "The revision goes back"),
-    ("low-availability", "Too few calls succeed"),
+    ("low-availability", "Too few operations succeed"),
     (NO_PROGRESS, "An outage is longer than promised"),
 ];
 
@@ -240,7 +240,7 @@ impl Harm {
             _ if crate::own::is_own(&found.code) => "A rule of the application is broken",
             (_, Some(own)) if self == Self::of(&found.code) => own.1,
             (Self::Isolation, _) if found.order.iter().any(|it| it.kind == Dependency::Rt) => {
-                "The answers contradict the order in which the calls ran"
+                "The answers contradict the order in which the operations ran"
             }
             (Self::Wrong, _) if found.witness.len() < 2 => "An answer is wrong",
             _ => self.words(),
@@ -257,7 +257,7 @@ impl Harm {
             Self::Twice => "A write takes effect more than once",
             Self::Invented => "Data is read that nobody has committed",
             Self::Stale => "A read misses an earlier write",
-            Self::Isolation => "No order of the calls explains their answers",
+            Self::Isolation => "No order of the operations explains their answers",
             Self::Wrong => "Answers contradict each other",
             Self::NoStart => "A server does not start",
             Self::Crash => "A server crashes",

@@ -72,14 +72,14 @@ const RESERVED: [Reserved; 3] = [
         code: MALFORMED_ANSWER,
         title: "malformed answer",
         received: "an answer that breaks the protocol",
-        remark: ". Maelstrom counts such a call as one of unknown outcome, so it may pass the run.",
+        remark: ". Maelstrom counts such an operation as one of unknown outcome, so it may pass the run.",
         confidence: CERTAIN,
     },
     Reserved {
         class: WRONG_ANSWER,
         code: WRONG_ANSWER,
         title: "impossible answer",
-        received: "an answer that no such call can have",
+        received: "an answer that no such operation can have",
         remark: "",
         confidence: "certain unless the test that wrote the file gives this answer a meaning",
     },
@@ -158,7 +158,7 @@ impl TableChecker for Intact<'_> {
     }
 
     fn decides(&self) -> String {
-        "no answer is malformed, and every stored value that a call received has a form that clients write".to_owned()
+        "no answer is malformed, and every stored value that an operation received has a form that clients write".to_owned()
     }
 
     fn limits(&self) -> &'static str {

@@ -63,7 +63,7 @@ impl std::fmt::Display for Code {
 #[derive(Debug, Deserialize)]
 #[serde(
     deny_unknown_fields,
-    expecting = "an object with code, and perhaps says and calls"
+    expecting = "an object with code, and perhaps says and operations"
 )]
 pub struct Violation {
     code: Code,

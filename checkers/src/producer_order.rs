@@ -59,7 +59,7 @@ impl Checker<Queue> for ProducerOrder {
     }
 
     fn limits(&self) -> &'static str {
-        "sound for queues that deliver a message once; incomplete: an order that follows only from other calls is \
+        "sound for queues that deliver a message once; incomplete: an order that follows only from other operations is \
          not detected"
     }
 
@@ -235,7 +235,7 @@ fn tell(
 
 /// The confidence in a finding if a call of unknown outcome may have received the first message earlier.
 const UNLESS_REDELIVERED: &str =
-    "certain unless a call of unknown outcome got the message first, and it was redelivered";
+    "certain unless an operation of unknown outcome got the message first, and it was redelivered";
 
 #[cfg(test)]
 mod tests {

@@ -180,7 +180,7 @@ impl Checker<Queue> for Delivery {
                         words.on(empty)
                     );
                     if let Some(n @ 1..) = queue.excused {
-                        text.push_str(&format!(" ({n} calls of unknown outcome may have taken a message each, but more \
+                        text.push_str(&format!(" ({n} operations of unknown outcome may have taken a message each, but more \
                          messages than that are missing.)"));
                     }
                     told("lost message", text, CERTAIN)
@@ -204,7 +204,7 @@ impl Checker<Queue> for Delivery {
                 match excused {
                     0 => Vec::new(),
                     n => vec![format!(
-                        "{n} acknowledged messages were never delivered, but calls of unknown outcome may have taken them"
+                        "{n} acknowledged messages were never delivered, but operations of unknown outcome may have taken them"
                     )],
                 },
             ))

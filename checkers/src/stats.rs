@@ -25,11 +25,11 @@ impl TableChecker for Stats {
     }
 
     fn decides(&self) -> String {
-        "at least one call of each kind succeeded".to_owned()
+        "at least one operation of each kind succeeded".to_owned()
     }
 
     fn limits(&self) -> &'static str {
-        "never fails; unknown if no call of some kind succeeded, because nothing was learned about that kind"
+        "never fails; unknown if no operation of some kind succeeded, because nothing was learned about that kind"
     }
 
     fn check(&self, calls: &Classified<'_>) -> Verdict {
@@ -52,9 +52,9 @@ impl TableChecker for Stats {
         let any = kinds.values().any(|counts| counts[0] > 0);
         if !any || self.each && !never.is_empty() {
             let text = match (kinds.is_empty(), never.is_empty()) {
-                (true, _) => "no call was made".to_owned(),
-                (_, true) => "no call succeeded, but only a few were made".to_owned(),
-                _ => format!("no successful calls of: {}", never.join(", ")),
+                (true, _) => "no operation was sent".to_owned(),
+                (_, true) => "no operation succeeded, but only a few were made".to_owned(),
+                _ => format!("no successful operations of: {}", never.join(", ")),
             };
             return Verdict::Unknown(Cause {
                 text,
@@ -69,7 +69,7 @@ impl TableChecker for Stats {
             counts: counts.collect(),
             notes: never
                 .iter()
-                .map(|kind| format!("no successful calls of: {kind}"))
+                .map(|kind| format!("no successful operations of: {kind}"))
                 .collect(),
             ..Evidence::default()
         })

@@ -28,7 +28,7 @@ impl Checker<UniqueIds> for Uniqueness {
     }
 
     fn limits(&self) -> &'static str {
-        "sound and complete for calls that were answered; an id whose answer was lost is not judged"
+        "sound and complete for operations that were answered; an id whose answer was lost is not judged"
     }
 
     fn check(&self, history: &History<UniqueIds>, _: Budget) -> Verdict {

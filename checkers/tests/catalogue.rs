@@ -177,7 +177,7 @@ fn explain_ignores_the_case_of_a_code() {
         catalogue::explain("g1A").expect("it is known"),
         "G1a: aborted read\na committed transaction read a value written by one that failed.\n  for example  T1: \
          append x 1, fails · T2: r x → [1]\n  excluded by  read-committed\n  usual cause  reads without locks or \
-         snapshots; a call reported as failed although it took effect\n  defined in   Adya 1999, 4.2.1\n"
+         snapshots; an operation reported as failed although it took effect\n  defined in   Adya 1999, 4.2.1\n"
     );
     let stale = catalogue::explain("stale-read").expect("it is known");
     assert!(

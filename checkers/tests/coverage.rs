@@ -159,7 +159,9 @@ fn a_partition_counts_only_if_both_sides_got_calls() {
     let both = coverage().faults(vec![partition(16, 70), partition(16, 40)]);
     match both.check(&classified(&history(calls))) {
         Verdict::Pass(evidence) => {
-            assert!(evidence.notes[0].starts_with("no calls were made to {n1} during partition"));
+            assert!(
+                evidence.notes[0].starts_with("no operations were sent to {n1} during partition")
+            );
         }
         other => panic!("{other:#?}"),
     }

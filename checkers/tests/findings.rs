@@ -159,7 +159,7 @@ fn aborted_read() {
     );
     assert_eq!(
         finding.confidence,
-        "certain unless a failed call was misreported"
+        "certain unless a failed operation was misreported"
     );
     // The witness also contains the failed write. Without it, the value would come from nowhere.
     assert_eq!(finding.witness.len(), 2);
@@ -172,7 +172,7 @@ fn a_value_from_nowhere() {
     assert!(
         finding
             .explanation
-            .ends_with("No call ever tried to set key x to 7."),
+            .ends_with("No operation ever tried to set key x to 7."),
         "{}",
         finding.explanation
     );

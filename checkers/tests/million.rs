@@ -45,7 +45,7 @@ fn a_million_calls_on_one_key() {
     };
     let (verdict, bytes) = check(distinct);
     assert!(matches!(verdict, Verdict::Pass(_)), "{verdict:#?}");
-    assert!(bytes <= 150, "{bytes} bytes a call");
+    assert!(bytes <= 150, "{bytes} bytes an operation");
 
     let (verdict, _) = check(Case {
         stale: true,
@@ -66,5 +66,5 @@ fn a_million_calls_on_one_key() {
     };
     let (verdict, bytes) = check(few);
     assert!(matches!(verdict, Verdict::Pass(_)), "{verdict:#?}");
-    assert!(bytes <= 1000, "{bytes} bytes a call");
+    assert!(bytes <= 1000, "{bytes} bytes an operation");
 }

@@ -1,4 +1,4 @@
-# An adapter that tests etcd through its old HTTP API (v2), with one request for each call.
+# An adapter that tests etcd through its old HTTP API (v2), with one request for each operation.
 #   schism adapter test examples/adapters/etcd-v2.http.yaml
 #   sudo schism run examples/adapters/etcd-v2.http.yaml --lab 3 --faults partition,kill,pause
 adapter: etcd-v2

@@ -1,4 +1,4 @@
-# An example adapter that tests a single Redis server with the workloads bank and list-append. Each call is a Lua script.
+# An example adapter that tests a single Redis server with the workloads bank and list-append. Each operation is a Lua script.
 #   schism adapter test examples/adapters/redis-lua.yaml
 #   sudo schism run examples/adapters/redis-lua.yaml --workload bank --lab 1 --faults kill,pause
 adapter: redis-lua

@@ -62,7 +62,7 @@ cases:
     workload: queue
     faults: none
     target: { delivery: at-most-once }
-    # Use a long timeout. If a call times out, the consumer that made the call is closed. That would lose messages, just as a fault
+    # Use a long timeout. If an operation times out, the consumer that sent the operation is closed. That would lose messages, just as a fault
     # does.
     run: { op_timeout: 30s }
   - name: single

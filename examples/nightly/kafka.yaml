@@ -35,5 +35,5 @@ cases:
   - { name: cluster-queue, workload: queue, faults: [none, partition+kill+pause] }
   - { name: cluster-set, workload: set, faults: [none, partition+kill+pause] }
   # This case runs longer, because all IDs come from one Kafka partition. A short run has so few faults that every fault might
-  # leave this partition without a leader. Then no call would succeed during a fault, so the run could not pass.
+  # leave this partition without a leader. Then no operation would succeed during a fault, so the run could not pass.
   - { name: cluster-unique-ids, workload: unique-ids, faults: [none, partition+kill+pause], run: { time: 60s } }

@@ -118,7 +118,7 @@ impl Cue {
     /// Checks that the keys fit together.
     pub(crate) fn check(&self) -> Result<(), &'static str> {
         match (&self.file, &self.log) {
-            (Some(_), Some(_)) | (None, None) => Err("a moment has either `file` or `log`"),
+            (Some(_), Some(_)) | (None, None) => Err("a trigger point has either `file` or `log`"),
             (Some(text), _) | (_, Some(text)) if text.is_empty() => {
                 Err("`file` and `log` cannot be empty")
             }

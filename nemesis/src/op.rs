@@ -214,8 +214,8 @@ impl FromStr for Trigger {
         };
         known.ok_or_else(|| {
             format!(
-                "{text:?} is not an event to wait for: write leader-change, 1000 ops (calls that ended) or 1000 ok \
-                 (calls that succeeded)"
+                "{text:?} is not an event to wait for: write leader-change, 1000 ops (operations that ended) or 1000 ok \
+                 (operations that succeeded)"
             )
         })
     }
@@ -247,7 +247,7 @@ impl<'de> Deserialize<'de> for Trigger {
         impl<'de> de::Visitor<'de> for Visitor {
             type Value = Trigger;
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an event such as leader-change, or a moment such as { file: \"*.tmp\", op: rename }")
+                f.write_str("an event such as leader-change, or a trigger point such as { file: \"*.tmp\", op: rename }")
             }
             fn visit_str<E: de::Error>(self, text: &str) -> Result<Trigger, E> {
                 text.parse().map_err(E::custom)

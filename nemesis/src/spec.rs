@@ -23,7 +23,7 @@ use crate::{FaultSpec, Kind, body::Timing};
 pub enum BadSpec {
     /// The word is not a fault.
     #[error(
-        "unknown fault {word:?}{}: the faults are {}. A fault of your own is a chore with `run`, `undo` and `look` in an adapter; \
+        "unknown fault {word:?}{}: the faults are {}. A fault of your own is an admin operation with `run`, `undo` and `look` in an adapter; \
          name it as in `faults: {{ maintenance: {{ chore: NAME }} }}`",
         meant(.nearest),
         known()

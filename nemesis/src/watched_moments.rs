@@ -56,11 +56,13 @@ impl WatchedMoments {
             let aim = crate::Aim::read(at);
             if aim.nodes().is_none() && aim != crate::Aim::Leader {
                 return Err(format!(
-                    "`node: {at}` of a moment must be leader or the name of a node"
+                    "`node: {at}` of a trigger point must be leader or the name of a node"
                 ));
             }
             if let Some(why) = refusal(&|case| case.aims(std::slice::from_ref(&aim))) {
-                return Err(format!("the {who} waits for a moment on {at}, but {why}"));
+                return Err(format!(
+                    "the {who} waits for a trigger point on {at}, but {why}"
+                ));
             }
         }
         let files = |case: &mut Case<'_>| {

@@ -69,7 +69,7 @@ fn told(dealt: &[(Nanos, NemesisOp)]) -> Vec<String> {
                 }
                 Awaited::Moment(_) => format!("{time} f{} look: moment", fault.0),
                 Awaited::Ops { at_least, ok } => {
-                    format!("{time} f{} look: {at_least} calls, ok {ok}", fault.0)
+                    format!("{time} f{} look: {at_least} operations, ok {ok}", fault.0)
                 }
             },
             NemesisOp::Heal { fault } => format!("{time} f{} heal", fault.0),
@@ -466,7 +466,7 @@ fn a_fault_waits_for_its_trigger_event() {
         told(&dealt),
         [
             "0:00.000 f0 look: who leads besides []",
-            "0:00.000 f1 look: 1000 calls, ok true",
+            "0:00.000 f1 look: 1000 operations, ok true",
             "0:00.500 f1 pause",
             "0:00.600 f0 look: who leads besides [\"n1\"]",
             "0:01.200 f0 look: who leads besides [\"n1\"]",
@@ -557,7 +557,7 @@ fn invalid_schedules_are_refused_with_advice() {
         ),
         (
             "{ script: [{ on: full moon, inject: kill }] }",
-            "script[0].on: \"full moon\" is not an event to wait for: write leader-change, 1000 ops (calls that ended) or 1000 ok (calls that succeeded) at line 1 column 18",
+            "script[0].on: \"full moon\" is not an event to wait for: write leader-change, 1000 ops (operations that ended) or 1000 ok (operations that succeeded) at line 1 column 18",
         ),
         (
             "{ script: [{ at: 1s, inject: { kill: { every: 5s } } }] }",

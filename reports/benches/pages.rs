@@ -37,7 +37,7 @@ fn main() {
         });
         let (rendered, page) = best(|| html::page(&report, None));
         println!(
-            "report of {n} calls: data {took:.2?}, page {rendered:.2?}, {:.2} MB",
+            "report of {n} operations: data {took:.2?}, page {rendered:.2?}, {:.2} MB",
             page.len() as f64 / 1e6
         );
     }

@@ -43,12 +43,12 @@ pub(crate) fn sure(r: &Report, first: Option<&FindingView>) -> String {
                 .map(|d| d.text.as_str())
                 .collect();
             let certain = match first.finding.confidence.as_str() {
-                "" => "The calls of the proof contradict each other",
+                "" => "The operations of the proof contradict each other",
                 words => words,
             };
             let proof = match first.rows.len() {
                 0 => String::new(),
-                n => format!("; {} it", count(n as u64, "call proves", "calls prove")),
+                n => format!("; {} it", count(n as u64, "operation proves", "operations prove")),
             };
             let mut text = sentence(&format!("{certain}{proof}. "));
             text.push_str(&match (first.doubts.len(), open.as_slice()) {
@@ -69,9 +69,9 @@ pub(crate) fn sure(r: &Report, first: Option<&FindingView>) -> String {
             text
         }
         Conclusion::Pass => format!(
-            "This is evidence, not proof: {} and {} that took effect were checked. Other calls, other timing or \
+            "This is evidence, not proof: {} and {} that took effect were checked. Other operations, other timing or \
              other faults may still reveal a violation.",
-            count(r.stats.counts.total(), "call", "calls"),
+            count(r.stats.counts.total(), "operation", "operations"),
             count(r.fault_counts.verified, "fault", "faults"),
         ),
         Conclusion::Unknown if r.meta.interrupted => {
@@ -82,7 +82,7 @@ pub(crate) fn sure(r: &Report, first: Option<&FindingView>) -> String {
                 false => format!(
                     "Not enough: the run was stopped early. {} checked the {} made until then and found nothing{}",
                     list(&judged),
-                    count(r.stats.counts.total(), "call", "calls"),
+                    count(r.stats.counts.total(), "operation", "operations"),
                     match r.meta.phases.final_reads {
                         None => ", but there were no final reads.",
                         Some(_) => ".",
@@ -115,7 +115,7 @@ pub(crate) fn next(r: &Report, first: Option<&FindingView>) -> Vec<(String, Stri
                 ));
                 next.push(does(
                     crate::command::schism(format!("shrink {}/{number}", meta.run)),
-                    "finds the fewest faults and calls that still produce the finding",
+                    "finds the fewest faults and operations that still produce the finding",
                 ));
             }
             next

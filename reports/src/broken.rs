@@ -186,12 +186,12 @@ impl Page {
             self.doing()
         );
         match self.calls {
-            0 => text.push_str(" No call had been made."),
+            0 => text.push_str(" No operation had been sent."),
             n => text.push_str(&format!(
                 " {} recorded before, but not checked.",
                 match n {
-                    1 => "1 call was".to_owned(),
-                    n => format!("{} calls were", grouped(n)),
+                    1 => "1 operation was".to_owned(),
+                    n => format!("{} operations were", grouped(n)),
                 }
             )),
         }

@@ -342,7 +342,7 @@ fn steps(report: &Report, facts: &Facts, view: &FindingView) -> String {
         let mut story = &facts.story[..facts.story.partition_point(|(at, ..)| *at <= until)];
         if facts.has_episodes {
             steps[1] = format!(
-                "Have many clients ready. {} Take the next steps without a pause. T is the time of a failover, and a piece is a packet with data.",
+                "Have many clients ready. {} Take the next steps without a pause. T is the time of a failover, and a TCP segment is a packet with data.",
                 text(&facts.load)
             );
             // Of a long story, the episode with the last fault is the first suspect.
@@ -452,7 +452,7 @@ fn commands(facts: &Facts, fault: &FaultView) -> String {
 /// Returns the promise, the evidence and the logs. `heading` is the mark of their headings.
 fn finding(report: &Report, view: &FindingView, heading: &str) -> String {
     let mut out = format!(
-        "\n{heading} Expected\n\nThe promise: **{}**.",
+        "\n{heading} Expected\n\nThe property: **{}**.",
         markdown(&words(&view.finding.property))
     );
     let mut checks = report.checks.iter();
@@ -471,7 +471,10 @@ fn finding(report: &Report, view: &FindingView, heading: &str) -> String {
         out.push_str(&format!("\nA process is one client. ok = acknowledged; fail = certainly had no effect; {GLOSS}.\n"));
     }
     for doubt in view.doubts.iter().filter(|doubt| !doubt.settled) {
-        out.push_str(&format!("\n**Caveat.** {}\n", markdown(&doubt.text)));
+        out.push_str(&format!(
+            "\n**Documented behaviour.** {}\n",
+            markdown(&doubt.text)
+        ));
     }
     if let Some(excerpt) = Excerpt::of(report, view) {
         let lines = block("text", &excerpt.lines.join("\n"));

@@ -61,7 +61,7 @@ pub(crate) fn role(role: &Role) -> &'static str {
 /// Returns the answered share of some calls: `12.5% of 40`.
 pub(crate) fn share(calls: &Count) -> String {
     match calls.asked {
-        0 => "no calls".to_owned(),
+        0 => "no operations".to_owned(),
         asked => format!("{} of {}", percent(calls.answered, asked), grouped(asked)),
     }
 }
@@ -186,9 +186,9 @@ fn line(who: String, it: &Tradeoff, normal: Option<Latency>) -> Line {
         _ => {}
     }
     why.extend(match it.availability {
-        Availability::TooFewCalls => Some("too few calls".to_owned()),
+        Availability::TooFewCalls => Some("too few operations".to_owned()),
         Availability::TooShort => Some("healed too soon to tell".to_owned()),
-        Availability::Partial => Some("only some calls were answered".to_owned()),
+        Availability::Partial => Some("only some operations were answered".to_owned()),
         _ => None,
     });
     if it.serving > 0 && it.not_serving > 0 {

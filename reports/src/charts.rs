@@ -107,7 +107,7 @@ pub(crate) fn throughput(report: &Report) -> String {
         }
         root.present().expect(MEMORY);
     }
-    themed(&svg, "Calls that ended per second, by outcome", "")
+    themed(&svg, "Operations that ended per second, by outcome", "")
 }
 
 /// Returns the chart of the latencies of individual calls on a logarithmic axis, with the median and the 99th percentile of
@@ -171,7 +171,7 @@ pub(crate) fn latency(report: &Report) -> String {
         .collect();
     themed(
         &svg,
-        "Latency of calls over time, on a logarithmic axis, by outcome",
+        "Latency of operations over time, on a logarithmic axis, by outcome",
         &extra,
     )
 }

@@ -60,16 +60,16 @@ pub(crate) fn examine(
         _ if witness.is_empty() => {}
         1.. if is_own => doubts.push(Doubt::open(format!(
             "the outcome of {} of the proof is unknown; your checker must allow for both",
-            count(unknown, "call", "calls")
+            count(unknown, "operation", "operations")
         ))),
         0 => doubts.push(Doubt::settled(
-            "every call of the proof ended, and its outcome is known",
+            "every operation of the proof ended, and its outcome is known",
         )),
         1 => doubts.push(Doubt::settled(
-            "1 call of the proof has an unknown outcome, but the finding is valid whether or not it took effect",
+            "1 operation of the proof has an unknown outcome, but the finding is valid whether or not it took effect",
         )),
         n => doubts.push(Doubt::settled(format!(
-            "{n} calls of the proof have unknown outcomes, but the finding is valid whether or not they took effect"
+            "{n} operations of the proof have unknown outcomes, but the finding is valid whether or not they took effect"
         ))),
     }
     if meta.imported {
@@ -78,16 +78,16 @@ pub(crate) fn examine(
         ));
     } else if finding.witness.is_empty() && !is_own {
         doubts.push(Doubt::settled(
-            "no fault excuses this, and the target does not declare it as intended",
+            "no fault explains this, and the target does not declare it as intended",
         ));
     } else {
         doubts.push(Doubt::settled(
-            "one monotonic clock, outside the tested nodes, orders all calls",
+            "one monotonic clock, outside the tested nodes, orders all operations",
         ));
     }
     if let Some(gap) = narrowest_gap(witness).filter(|_| timed) {
         doubts.push(Doubt::settled(format!(
-            "calls of the proof that do not overlap are at least {} apart",
+            "operations of the proof that do not overlap are at least {} apart",
             nanos(gap)
         )));
     }
@@ -152,11 +152,11 @@ fn refused_values(finding: &Finding, history: &dyn Table) -> Option<Doubt> {
     };
     Some(match seen {
         None => Doubt::settled(format!(
-            "on key {key}, calls reported as `fail` tried to write {} that no other call wrote, and no read returned such a value",
+            "on key {key}, operations reported as `fail` tried to write {} that no other operation wrote, and no read returned such a value",
             count(refused.len() as u64, "value", "values")
         )),
         Some((at, value)) => Doubt::open(format!(
-            "call {} returned {}, which only a call reported as `fail` had written: the adapter may report `fail` \
+            "operation {} returned {}, which only an operation reported as `fail` had written: the adapter may report `fail` \
              without being sure",
             at.0,
             inert(&history.stand_ins().as_edn(&value), VALUE)

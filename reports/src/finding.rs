@@ -198,7 +198,7 @@ impl FindingView {
             (command, does.to_owned())
         }));
         again.extend(meta.showing(number).map(|command| {
-            let does = "shows this finding in the terminal, with every call";
+            let does = "shows this finding in the terminal, with every operation";
             (command, does.to_owned())
         }));
         again.extend(rerun(meta));
@@ -280,32 +280,35 @@ impl FindingView {
         let rows = self.rows.len() as u64 + self.missing;
         if checkers::own::is_own(&self.finding.code) && !self.finding.minimal {
             match rows {
-                0 => "Your checker names no calls".to_owned(),
-                _ => format!("Your checker names {rows} of {} calls", grouped(of.total())),
+                0 => "Your checker names no operations".to_owned(),
+                _ => format!(
+                    "Your checker names {rows} of {} operations",
+                    grouped(of.total())
+                ),
             }
         } else if self.finding.witness.is_empty() && self.finding.property == "available" {
-            "The evidence is the count of all calls".to_owned()
+            "The evidence is the count of all operations".to_owned()
         } else if self.finding.witness.is_empty() {
-            "The evidence comes from the nodes, not from calls".to_owned()
+            "The evidence comes from the nodes, not from operations".to_owned()
         } else if let Some(given) = self.finding.given.filter(|_| self.finding.minimal) {
             format!(
                 "{} of {} {} it, given the state after {}",
-                count(rows, "call", "calls"),
+                count(rows, "operation", "operations"),
                 grouped(of.total()),
                 if rows == 1 { "proves" } else { "prove" },
-                count(given, "earlier call", "earlier calls"),
+                count(given, "earlier operation", "earlier operations"),
             )
         } else if self.finding.minimal {
             format!(
                 "{} of {} {} enough to prove it",
-                count(rows, "call", "calls"),
+                count(rows, "operation", "operations"),
                 grouped(of.total()),
                 if rows == 1 { "is" } else { "are" }
             )
         } else {
             format!(
                 "reduced to {} of {}, not minimal",
-                count(rows, "call", "calls"),
+                count(rows, "operation", "operations"),
                 grouped(of.total())
             )
         }

@@ -13,10 +13,6 @@ pub(crate) fn of(name: &str) -> Option<Entry> {
 /// The entries of the glossary, in alphabetical order.
 pub(crate) const WORDS: [Entry; 15] = [
     (
-        "call",
-        "A client's request, from the time it is sent until the answer arrives.",
-    ),
-    (
         "causal consistency",
         "A client that sees a value also sees everything that the value was based on.",
     ),
@@ -30,7 +26,7 @@ pub(crate) const WORDS: [Entry; 15] = [
     ),
     (
         "info",
-        "The unknown outcome of a call: it timed out or its connection broke, so it may or may not have taken \
+        "The unknown outcome of an operation: it timed out or its connection broke, so it may or may not have taken \
          effect.",
     ),
     (
@@ -39,12 +35,16 @@ pub(crate) const WORDS: [Entry; 15] = [
     ),
     (
         "linearizable",
-        "Every call appears to take effect at a single moment between being sent and being answered, so later calls \
+        "Every operation appears to take effect at a single moment between being sent and being answered, so later operations \
          see everything that was acknowledged earlier.",
     ),
     (
         "ok, fail",
-        "An ok call took effect. A failed call certainly did not; this is normal if the system refused it.",
+        "An ok operation took effect. A failed operation certainly did not; this is normal if the system refused it.",
+    ),
+    (
+        "operation",
+        "A client's request, from the time it is sent until the answer arrives.",
     ),
     (
         "probe",
@@ -52,11 +52,11 @@ pub(crate) const WORDS: [Entry; 15] = [
     ),
     (
         "process",
-        "A logical client. It makes one call at a time, and ends after a call with an unknown outcome.",
+        "A logical client. It sends one operation at a time, and ends after an operation with an unknown outcome.",
     ),
     (
         "sequential consistency",
-        "All answers fit a single order of all calls that keeps the order within each process. Real time does not \
+        "All answers fit a single order of all operations that keeps the order within each process. Real time does not \
          matter.",
     ),
     (
@@ -70,7 +70,7 @@ pub(crate) const WORDS: [Entry; 15] = [
     ),
     (
         "witness",
-        "The calls that prove a finding, as few as possible.",
+        "The operations that prove a finding, as few as possible.",
     ),
     (
         "ww, wr, rw, so, rt",

@@ -257,8 +257,8 @@ impl Page<'_> {
                 "No violation found in {}",
                 crate::states::tried(self.r).unwrap_or_else(|| count(
                     self.r.stats.counts.total(),
-                    "call",
-                    "calls"
+                    "operation",
+                    "operations"
                 ))
             ),
             Conclusion::Unknown => "No violation found, but not enough evidence to pass".to_owned(),
@@ -323,7 +323,7 @@ impl Page<'_> {
     }
 
     fn calls(&self, n: &u64) -> String {
-        count(*n, "call", "calls")
+        count(*n, "operation", "operations")
     }
 
     fn cell_class(&self, row: &Row, cell: &Cell) -> &'static str {
@@ -396,13 +396,13 @@ impl Page<'_> {
         let rest = match self.r.meta.imported {
             true => String::new(),
             false => format!(
-                " The run's journal has all calls; `schism serve` shows them at history/{}.",
+                " The run's journal has all operations; `schism serve` shows them at history/{}.",
                 self.r.meta.run
             ),
         };
         (calls.shown < calls.of).then(|| {
             format!(
-                "Showing {} of {} calls: {chosen}, and an even sample of the others.{rest}",
+                "Showing {} of {} operations: {chosen}, and an even sample of the others.{rest}",
                 grouped(calls.shown),
                 grouped(calls.of),
             )
@@ -503,7 +503,7 @@ impl Page<'_> {
         let mut parts = Vec::new();
         if shown < s.points_of {
             parts.push(format!(
-                "{} of {} calls are drawn: a sample of each outcome, and the slowest ok call of every {}",
+                "{} of {} operations are drawn: a sample of each outcome, and the slowest ok operation of every {}",
                 grouped(shown),
                 grouped(s.points_of),
                 nanos(s.width)
@@ -512,7 +512,7 @@ impl Page<'_> {
         if s.unended > 0 {
             parts.push(format!(
                 "{} never ended and so {} no latency",
-                count(s.unended, "call", "calls"),
+                count(s.unended, "operation", "operations"),
                 if s.unended == 1 { "has" } else { "have" }
             ));
         }

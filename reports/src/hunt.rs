@@ -290,8 +290,8 @@ impl Hunt {
             _ => "",
         };
         let tour = match &self.covered {
-            Some(it) if it.tour_ran_out => "; the budget ended before the tour did",
-            Some(it) if it.tour_given_up => "; the tour was given up",
+            Some(it) if it.tour_ran_out => "; the budget ended before the smoke test did",
+            Some(it) if it.tour_given_up => "; the smoke test was given up",
             _ => "",
         };
         inert(&format!("{}{until}{tour}", found.trim()), PROSE)
@@ -553,14 +553,14 @@ impl Page<'_> {
         let mut all = vec![
             (
                 "leads",
-                "Leads",
+                "Suspicious log lines",
                 "Lines in the logs that suggest a bug, and failures that you have made warnings. They fail no run.",
                 self.h.leads(false),
             ),
             (
                 "excused",
-                "Excused failures",
-                "Nodes that ended or did not serve, where a fault or the system's design allows it. Check that their words fit the excuse.",
+                "Expected failures",
+                "Nodes that ended or did not serve, where a fault or the system's design allows it. Check that their words fit the expected failure.",
                 self.h.leads(true),
             ),
         ];

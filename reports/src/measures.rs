@@ -55,7 +55,7 @@ impl Measures {
     pub(crate) fn rows(&self) -> Vec<(&'static str, &'static str, String)> {
         let messages = self.messages.map(|sent| {
             let text = format!(
-                "{:.2} per call in all · {:.2} per call between servers",
+                "{:.2} per operation in all · {:.2} per operation between servers",
                 sent.all_per_call, sent.between_servers_per_call
             );
             ("messages", "Messages", text)

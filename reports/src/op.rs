@@ -62,10 +62,10 @@ pub struct Naming {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NoSuchOp {
     /// The record has no calls.
-    #[error("no call was recorded")]
+    #[error("no operation was recorded")]
     Nothing,
     /// The record has no event with this number.
-    #[error("the record has no event {}; of its {}, the first begins at event {} and the last at event {}", grouped(*.wanted), count(*.calls, "call", "calls"), grouped(*.first), grouped(*.last))]
+    #[error("the record has no event {}; of its {}, the first begins at event {} and the last at event {}", grouped(*.wanted), count(*.calls, "operation", "operations"), grouped(*.first), grouped(*.last))]
     Outside {
         /// The number that was asked for.
         wanted: u64,
@@ -77,7 +77,7 @@ pub enum NoSuchOp {
         last: u64,
     },
     /// The record has an event with this number, but the event does not belong to a call.
-    #[error("event {} does not belong to a call; the next call is {}", grouped(*.wanted), grouped(*.next))]
+    #[error("event {} does not belong to an operation; the next operation is {}", grouped(*.wanted), grouped(*.next))]
     Between {
         /// The number that was asked for.
         wanted: u64,
@@ -135,15 +135,18 @@ impl OpView {
     pub fn card(&self, report: &Report, style: Style) -> String {
         let mut out = String::new();
         let op = &self.op;
-        let title = format!("call {}: {}", grouped(op.index.into()), op.text);
+        let title = format!("operation {}: {}", grouped(op.index.into()), op.text);
         out.push_str(&format!("  {}\n", style.ink(Ink::Bold, &title)));
         wrap(&mut out, &self.ending(), INDENT, style);
         if op.outcome.word() == "info" {
             wrap(&mut out, GLOSS, INDENT, style);
         }
         let asked = match op.node.as_str() {
-            "?" => format!("Process {} made this call to an unknown node.", op.process),
-            node => format!("Process {} made this call to {node}.", op.process),
+            "?" => format!(
+                "Process {} sent this operation to an unknown node.",
+                op.process
+            ),
+            node => format!("Process {} sent this operation to {node}.", op.process),
         };
         wrap(&mut out, &asked, INDENT, style);
         if op.timed {
@@ -180,7 +183,7 @@ impl OpView {
         }
 
         out.push('\n');
-        section(&mut out, style, "Calls made just before and after");
+        section(&mut out, style, "Operations made just before and after");
         rows(&mut out, &self.beside, Some(op.index));
 
         if !self.logs.is_empty() {
@@ -325,7 +328,7 @@ mod tests {
     fn an_unknown_event_number_is_reported_with_the_valid_range() {
         assert_eq!(
             view(u64::MAX).unwrap_err().to_string(),
-            "the record has no event 18,446,744,073,709,551,615; of its 2 calls, the first begins at event 0 and the last at event 1"
+            "the record has no event 18,446,744,073,709,551,615; of its 2 operations, the first begins at event 0 and the last at event 1"
         );
         let outside = view(4).unwrap_err().to_string();
         assert!(outside.contains("the last at event 1"), "{outside}");

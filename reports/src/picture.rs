@@ -52,7 +52,7 @@ pub(crate) fn of(gist: &Gist, report: &Report) -> Option<Picture> {
         caption.push_str(" The leader is the last one that the system has named.");
     }
     if scene.left_out > 0 {
-        caption += &format!(" Calls and faults left out: {}.", scene.left_out);
+        caption += &format!(" Operations and faults left out: {}.", scene.left_out);
     }
     Some(Picture {
         svg,

@@ -19,7 +19,7 @@ use crate::{
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum OutcomeKind {
-    /// The call took effect.
+    /// The operation took effect.
     Ok,
     /// The call certainly did not take effect.
     Fail,

@@ -43,11 +43,14 @@ fn what_ran(report: &Report) -> String {
     let c = report.stats.counts;
     if c.total() == 0 {
         return match report.meta.duration {
-            Nanos(0) => format!("{subject} received no calls."),
-            lasted => format!("{subject} received no calls in {}.", nanos(lasted)),
+            Nanos(0) => format!("{subject} received no operations."),
+            lasted => format!("{subject} received no operations in {}.", nanos(lasted)),
         };
     }
-    let mut text = format!("{subject} received {}", count(c.total(), "call", "calls"));
+    let mut text = format!(
+        "{subject} received {}",
+        count(c.total(), "operation", "operations")
+    );
     if report.timed {
         text.push_str(&format!(" in {}", nanos(report.meta.duration)));
     }
@@ -147,8 +150,8 @@ fn result(report: &Report) -> String {
     match report.conclusion {
         Conclusion::Pass => format!(
             "No violation was found in {}. This is evidence, not proof.",
-            crate::states::tried(report).map_or(format!("{judged} calls"), |states| format!(
-                "{states}; these calls and faults are those of one state"
+            crate::states::tried(report).map_or(format!("{judged} operations"), |states| format!(
+                "{states}; these operations and faults are those of one state"
             ))
         ),
         Conclusion::Unknown => {

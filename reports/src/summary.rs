@@ -297,7 +297,7 @@ pub(crate) fn proof(report: &Report, view: &FindingView) -> String {
     }
     if !view.finding.witness.is_empty() {
         out.push_str(&format!(
-            "**Smallest proof.** {}.\n\n| index | process | node | call | outcome | time |\n|---:|---|---|---|---|---|\n",
+            "**Smallest proof.** {}.\n\n| index | process | node | operation | outcome | time |\n|---:|---|---|---|---|---|\n",
             view.size(report.stats.counts)
         ));
     }
@@ -317,7 +317,7 @@ pub(crate) fn proof(report: &Report, view: &FindingView) -> String {
     }
     if view.rows.len() > MAX_PROOF {
         out.push_str(&format!(
-            "\n{MAX_PROOF} of {} calls shown.\n",
+            "\n{MAX_PROOF} of {} operations shown.\n",
             view.rows.len()
         ));
     }

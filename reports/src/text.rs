@@ -405,7 +405,7 @@ fn proof(out: &mut String, view: &FindingView, style: Style) {
             out,
             &format!(
                 "{} of the proof missing from this history",
-                count(view.missing, "call is", "calls are")
+                count(view.missing, "operation is", "operations are")
             ),
             INDENT,
             style,

@@ -37,7 +37,7 @@ pub(crate) fn drawing(view: &FindingView, faults: &[FaultView]) -> Option<String
         "<svg role=\"img\" aria-label=\"{}\" class=\"drawing\" width=\"{WIDTH}\" height=\"{height}\" \
          viewBox=\"0 0 {WIDTH} {height}\" xmlns=\"http://www.w3.org/2000/svg\">\n",
         markup(&format!(
-            "The calls that prove finding {}, with one lane per process, in real time",
+            "The operations that prove finding {}, with one lane per process, in real time",
             view.number
         ))
     );

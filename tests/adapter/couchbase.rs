@@ -119,7 +119,8 @@ fn calls_can_be_tried_by_hand() {
         &shell,
         &[("couchbase.py", "\"COUCHBASE_USER\"", "\"NOBODY\"")],
     );
-    attempt(&["write", "key=1", "value=3"]).says("fail: the call did not take effect (error-10000");
+    attempt(&["write", "key=1", "value=3"])
+        .says("fail: the operation did not take effect (error-10000");
 }
 
 mod nightly {

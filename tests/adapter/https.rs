@@ -104,7 +104,7 @@ fn calls_are_encrypted_and_each_mismatch_is_named_before_the_workload() {
     let line = format!("adapter try {FILE} write key=1 value=2 {at} --set target.ca=ca.pem");
     shell
         .schism(&words(&line))
-        .says("fail: the call did not take effect");
+        .says("fail: the operation did not take effect");
     let line = format!("run redis.yaml {at}");
     shell.schism(&words(&line)).code(2).says("cannot encrypt");
 }

@@ -73,7 +73,7 @@ const MISTAKES: [Mistake; 12] = [
         "lie drill",
     ),
     (
-        "a call that nobody acknowledged is ok",
+        "an operation that nobody acknowledged is ok",
         &[(
             "say(id=m[\"id\"], info=f\"error: {e}\")",
             "say(id=m[\"id\"], ok=None)",
@@ -112,9 +112,9 @@ const MISTAKES: [Mistake; 12] = [
         "a mismatch is fail",
     ),
     (
-        "calls that it does not know are ok",
+        "operations that it does not know are ok",
         &[("fail=\"unsupported\"", "ok=None")],
-        "unknown calls refused",
+        "unknown operations refused",
     ),
     (
         "the adapter prints other text to standard output",

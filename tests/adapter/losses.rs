@@ -62,10 +62,10 @@ mod nightly {
             let options = format!("--workload {workload} --set run.long_after=0");
             run(&Shell::new(), "SELECT 1", &options)
                 .code(0)
-                .says("in stretches");
+                .says("in windows");
             run(&Shell::new(), sabotage, &options)
                 .code(1)
-                .says("in stretches")
+                .says("in windows")
                 .says(code);
         }
     }

@@ -186,7 +186,7 @@ mod nightly {
         };
         call(&["write", "key=7", "value=93"]).says("outcome  ok\n");
         call(&["cas", "key=7", "from=1", "to=2"])
-            .says("outcome  fail: the call did not take effect (cas-mismatch)");
+            .says("outcome  fail: the operation did not take effect (cas-mismatch)");
         call(&["read", "key=7"])
             .says("outcome  ok 93\n")
             .says("rule     it says ok\n");
@@ -232,7 +232,7 @@ mod nightly {
         assert!(verdict["ops"]["ok"].as_u64() > Some(64), "{verdict}");
         let calls = std::fs::read_to_string(shell.path().join("runs/latest/history.jsonl"))
             .expect("the run wrote a history");
-        assert!(calls.contains("\"cas\""), "the run made no cas call");
+        assert!(calls.contains("\"cas\""), "the run made no cas operation");
 
         let refused = shell.schism(&["run", "--faults", "kill", "--time", "2s"]);
         refused
@@ -276,7 +276,7 @@ for call in map(json.loads, sys.stdin):
         shell
             .schism(&[&run[..], &time].concat())
             .code(3)
-            .says("no call succeeded in the first 10s, so the run stops now: read-only × ")
+            .says("no operation succeeded in the first 10s, so the run stops now: read-only × ")
             .says("The most frequent errors: read-only × ")
             .says("(n1: read-only: the disk is full)");
     }

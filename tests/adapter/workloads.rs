@@ -129,7 +129,7 @@ fn any_function_can_be_tried_by_hand() {
     attempt(&["prepare", "accounts=2", "balance=10"], 0).says("prepared the workload bank");
     attempt(&["transfer", "from=0", "to=1", "amount=3"], 0).says("outcome  ok\n");
     attempt(&["transfer", "from=0", "to=1", "amount=30"], 0)
-        .says("fail: the call did not take effect (no-money");
+        .says("fail: the operation did not take effect (no-money");
     attempt(&["read"], 0).says(r#"outcome  ok {"0":7,"1":13}"#);
     attempt(&["txn", r#"value=[["append",1,7],["r",1,null]]"#], 0)
         .says(r#"outcome  ok [["append",1,7],["r",1,[7]]]"#);

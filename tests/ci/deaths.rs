@@ -114,7 +114,7 @@ fn a_run_killed_in_any_phase_is_healed_readable_and_sealed_when_it_is_judged() {
         assert_eq!(verdict["verdict"], "unknown", "{phase}: {}", said.err);
         assert_eq!(verdict["interrupted"], true, "{phase}");
         let calls = verdict["ops"]["ok"].as_u64().expect("a number");
-        assert_eq!(calls > 0, phase != "ready", "{phase}: {calls} calls");
+        assert_eq!(calls > 0, phase != "ready", "{phase}: {calls} operations");
         for page in ["report.html", "summary.md", "junit.xml"] {
             assert!(runs.join("latest").join(page).is_file(), "{phase}: {page}");
         }

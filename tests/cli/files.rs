@@ -351,7 +351,7 @@ fn a_users_program_can_serve_as_the_model() {
     let check = |model: &str| shell.schism(&["check", "h.jsonl", "--model", model]);
     check("./strict.py")
         .code(1)
-        .says("no order explains the calls on key x");
+        .says("no order explains the operations on key x");
     shell.write("forgetful.py", FORGETFUL);
     check("./forgetful.py").code(0).says("no violation found");
     // If the model program crashes, the result is an error and not a verdict on the history.

@@ -488,12 +488,12 @@ fn a_pass_is_certified_and_the_order_is_replayed() {
     shell
         .schism(&[&judge[..], &["--certify"]].concat())
         .code(0)
-        .says("wrote good.edn.cert.json with an order of 2 calls; to replay it: schism check good.edn --model mutex --verify good.edn.cert.json\n");
+        .says("wrote good.edn.cert.json with an order of 2 operations; to replay it: schism check good.edn --model mutex --verify good.edn.cert.json\n");
     let verify = [&judge[..], &["--verify", "good.edn.cert.json"]].concat();
     let said = shell.schism(&verify).code(0);
     assert_eq!(
         said.out,
-        "✓ pass  good.edn  mutex, linearizable  2 calls  the order in good.edn.cert.json is valid\n"
+        "✓ pass  good.edn  mutex, linearizable  2 operations  the order in good.edn.cert.json is valid\n"
     );
     let order = std::fs::read_to_string(shell.path().join("good.edn.cert.json")).expect("saved");
     for (from, to, code, reason) in [
@@ -501,7 +501,7 @@ fn a_pass_is_certified_and_the_order_is_replayed() {
             "[0,2]",
             "[2,0]",
             3,
-            "proves nothing: the model does not allow the call at event 2",
+            "proves nothing: the model does not allow the operation at event 2",
         ),
         ("[0,2]", "[0]", 3, "succeeded, but is missing"),
         ("mutex", "stack", 3, "is for a stack"),
@@ -549,8 +549,8 @@ fn the_calls_of_a_finding_are_judged_alone() {
         .code(1);
     assert_eq!(
         said.out,
-        "✗ fail  h.edn          register, linearizable  5 calls  stale read on key 0\n\
-         ✗ fail  minimal.jsonl  register, linearizable  3 calls  stale read on key 0\n"
+        "✗ fail  h.edn          register, linearizable  5 operations  stale read on key 0\n\
+         ✗ fail  minimal.jsonl  register, linearizable  3 operations  stale read on key 0\n"
     );
     // The suggested command for the minimal history spells out the assumptions that were made for the whole history.
     said.says("schism check minimal.jsonl --workload register --initial 0\n");
@@ -599,7 +599,7 @@ fn an_anomaly_of_the_minimal_calls_alone_is_pointed_out() {
     shell
         .schism(&check)
         .code(1)
-        .says("these calls show stale-read; the whole history has no");
+        .says("these operations show stale-read; the whole history has no");
 }
 
 #[test]

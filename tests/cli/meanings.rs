@@ -400,6 +400,6 @@ fn a_named_model_decides_alone() {
         )
     };
     check(&edn(&run(1)), "").code(3);
-    passes(&run(1), "--model cas-register").says("no successful calls of: cas");
+    passes(&run(1), "--model cas-register").says("no successful operations of: cas");
     check(&edn(&run(2)), "--model cas-register").code(1);
 }

@@ -101,7 +101,7 @@ fn a_proof_has_two_calls_and_shows_null_and_the_state() {
     shell
         .schism(&check(&["--html", "h.html"]))
         .code(1)
-        .says("2 calls of 63 prove it");
+        .says("2 operations of 63 prove it");
     let page = std::fs::read_to_string(shell.path().join("h.html")).expect("a page");
     assert!(page.contains("does not allow look → null") && !page.contains("<ann>"));
     shell

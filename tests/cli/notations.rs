@@ -163,7 +163,7 @@ fn import_and_export_print_the_options_needed_to_check_the_copy() {
         .schism(&["import", "h.edn", "-o", "h.jsonl"])
         .code(0)
         .says(
-            "h.jsonl: 1 calls; to check it: schism check h.jsonl --workload register --initial 0\n",
+            "h.jsonl: 1 operations; to check it: schism check h.jsonl --workload register --initial 0\n",
         );
     let judge = ["check", "h.jsonl", "--workload", "register"];
     shell.schism(&judge).code(1).says("value from nowhere");

@@ -214,7 +214,7 @@ const ROWS: &[Row] = &[
          {:process 0, :type :ok, :f :read, :value 1}",
         &[],
         0,
-        "whose previous call had an unknown outcome",
+        "whose previous operation had an unknown outcome",
     ),
     (
         "logs from their start",
@@ -286,7 +286,7 @@ const ROWS: &[Row] = &[
         1,
         "stale read",
     ),
-    ("nothing", "", &[], 2, "contains no client calls"),
+    ("nothing", "", &[], 2, "contains no client operations"),
     (
         "no reads",
         "{:process 0, :type :invoke, :f :write, :value 1}
@@ -298,7 +298,7 @@ const ROWS: &[Row] = &[
         "coverage/no-reads",
     ),
     (
-        "one call, which nothing contradicts",
+        "one operation, which nothing contradicts",
         "{:process 0, :type :invoke, :f :write, :value 1}
          {:process 0, :type :ok, :f :write, :value 1}",
         &[],
@@ -313,7 +313,7 @@ const ROWS: &[Row] = &[
          {:process 1, :type :ok, :f :cas, :value [2 3]}",
         &[],
         1,
-        "No call ever tried to set key 0 to 2",
+        "No operation ever tried to set key 0 to 2",
     ),
     (
         "no cas that succeeds",

@@ -164,7 +164,7 @@ fn a_run_without_a_readable_history_is_explained() {
     let crashed = [("jepsen.log", &*head("", "")), ("test.jepsen", "JEPSEN")];
     check("etcd", &crashed, &[])
         .code(2)
-        .says("recorded no calls");
+        .says("recorded no operations");
     check("etcd", &[("history.edn", "roses are red\n")], &[])
         .code(2)
         .says("history.edn");

@@ -122,10 +122,10 @@ pub(crate) fn every_fault_hits_its_container_alone_and_heals(members: &Members) 
         let during = healthy(&struck, from, until);
         assert!(
             during.0 == 0 && during.1 > 0,
-            "{kind} did not strike n1: {during:?}"
+            "{kind} did not hit n1: {during:?}"
         );
         let spared = healthy(&other, from, until);
-        assert!(spared.0 > 0, "{kind} struck n2, too: {spared:?}");
+        assert!(spared.0 > 0, "{kind} hit n2, too: {spared:?}");
         let after = healthy(&struck, time("heal", "until"), f64::INFINITY);
         assert!(after.0 > 0, "{kind} was not healed: {after:?}");
     }
@@ -170,7 +170,7 @@ pub(crate) fn packets_are_delayed_and_a_hunt_names_its_limits(members: &Members)
     );
     for text in [&said.out, &said.err, &page] {
         assert!(
-            !text.contains("fresh") && !text.contains("at moments"),
+            !text.contains("fresh") && !text.contains("at trigger points"),
             "{text}"
         );
     }

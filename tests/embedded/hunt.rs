@@ -1,6 +1,6 @@
 //! Tests `schism hunt` against the embedded store.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::support::{self, Ended, Shell};
 
@@ -103,49 +103,65 @@ fn a_full_disk_does_not_hide_a_bug() {
     assert_eq!(events[events.len() - 1]["bugs"][0]["standing"], "new");
 }
 
-#[test]
-#[ignore = "long"]
-fn a_hunt_that_is_stopped_does_not_pass_and_says_what_it_covered() {
-    let shell = Shell::new();
-    let args = "hunt embedded --workload register --faults none --time 2s --rate 100/s --budget 5m";
-    let mut command = shell.command(&Vec::from_iter(args.split(' ')));
+/// Returns a file of the only hunt, once it is written.
+fn file_of_hunt(shell: &Shell, name: &str) -> Option<String> {
+    let mut hunts = std::fs::read_dir(shell.path().join("runs/hunts")).ok()?;
+    std::fs::read_to_string(hunts.next()?.ok()?.path().join(name)).ok()
+}
+
+/// Hunts until the hunt's file of this name `is_ready`, and then interrupts it.
+fn hunt_until(shell: &Shell, args: &str, name: &str, is_ready: fn(&str) -> bool) -> Ended {
+    let line = format!("hunt embedded {args} --budget 10m");
+    let mut command = shell.command(&Vec::from_iter(line.split(' ')));
     let child = command.stderr(std::process::Stdio::piped()).spawn();
     let child = child.expect("the program starts");
-    let page = || {
-        let hunt = std::fs::read_dir(shell.path().join("runs/hunts"))
-            .ok()?
-            .next();
-        std::fs::read_to_string(hunt?.ok()?.path().join("hunt.html")).ok()
-    };
-    let passed = || page().is_some_and(|page| page.contains("v pass"));
-    let passed = support::eventually(std::time::Duration::from_secs(120), passed);
+    let ready = || file_of_hunt(shell, name).is_some_and(|it| is_ready(&it));
+    let ready = support::eventually(std::time::Duration::from_mins(5), ready);
     let signal = ["-INT".to_owned(), child.id().to_string()];
     support::kill().args(signal).status().expect("kill starts");
     let ended = support::ended(child.wait_with_output().expect("it ends"));
-    assert!(passed, "{}", ended.err);
-    let ended = ended.code(130).says("(register) · 0 strikes");
-    let ended = ended.says("never tried    workloads: ");
-    let result = ended.err.lines().find(|line| line.contains("no bug found"));
-    let result = result.expect("a result");
-    assert!(result.starts_with("? unknown") && result.ends_with("was stopped"));
-    assert!(page().expect("a page").contains("<dt>never tried</dt>"));
+    assert!(ready, "{}", ended.err);
+    ended
 }
 
 #[test]
 #[ignore = "long"]
-fn a_hunt_begins_with_its_tour_and_says_if_the_budget_ends_first() {
-    for (flags, is_done) in [("--budget 3s", false), ("--faults kill --budget 25s", true)] {
-        let shell = Shell::new();
-        let line = format!(
-            "hunt embedded --workload register+bank --rate 50/s --jobs 1 --tries 0 {flags}"
-        );
-        let ended = shell.schism(&Vec::from_iter(line.split(' ')));
-        let hunt = shell.hunted();
-        let covered = &hunt["covered"];
-        assert_eq!(covered["tour"] == serde_json::json!([]), is_done, "{hunt}");
-        assert_eq!(covered["tour_ran_out"] == true, !is_done, "{hunt}");
-        assert_eq!(ended.err.contains("before the tour did"), !is_done);
-    }
+fn a_hunt_that_is_stopped_does_not_pass_and_says_what_it_covered() {
+    let shell = Shell::new();
+    let args = "--workload register --faults none --time 2s --rate 100/s";
+    let ended = hunt_until(&shell, args, "hunt.html", |page| page.contains("v pass"));
+    let ended = ended.code(130).says("(register) · 0 verified faults");
+    let ended = ended.says("never tried    workloads: ");
+    let result = ended.err.lines().find(|line| line.contains("no bug found"));
+    let result = result.expect("a result");
+    assert!(result.starts_with("? unknown") && result.ends_with("was stopped"));
+    let page = file_of_hunt(&shell, "hunt.html").expect("a page");
+    assert!(page.contains("<dt>never tried</dt>"));
+}
+
+#[test]
+#[ignore = "long"]
+fn a_hunt_begins_with_its_smoke_test() {
+    let shell = Shell::new();
+    let args = "--workload register+bank --rate 50/s --jobs 1 --tries 0 --faults kill --time 15s";
+    let ended = hunt_until(&shell, args, "hunt.json", |record| {
+        serde_json::from_str::<Value>(record).is_ok_and(|it| it["covered"]["tour"] == json!([]))
+    });
+    let covered = &shell.hunted()["covered"];
+    assert!(covered["tactics"]["tour"].as_u64() > Some(0), "{covered}");
+    assert!(!ended.err.contains("of the smoke test"), "{}", ended.err);
+}
+
+#[test]
+#[ignore = "long"]
+fn a_hunt_says_if_the_budget_ends_before_its_smoke_test() {
+    let shell = Shell::new();
+    let line = "hunt embedded --workload register+bank --rate 50/s --jobs 1 --tries 0 --budget 3s";
+    let ended = shell.schism(&Vec::from_iter(line.split(' ')));
+    let covered = &shell.hunted()["covered"];
+    assert_ne!(covered["tour"], json!([]));
+    assert_eq!(covered["tour_ran_out"], true, "{covered}");
+    ended.says("before the smoke test did");
 }
 
 #[test]

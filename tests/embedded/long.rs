@@ -78,7 +78,7 @@ fn a_workload_without_a_sieve_is_compressed_and_checked_as_a_whole() {
             "run", "embedded", "--faults", "none", "--time", "2s", "--rate", "100/s",
         ];
         let ran = shell.judged(&[&run[..], &more, &LONG].concat()).code(0);
-        assert!(journal(&shell).exists() && !ran.err.contains("in stretches"));
+        assert!(journal(&shell).exists() && !ran.err.contains("in windows"));
     }
 }
 
@@ -158,12 +158,12 @@ mod nightly {
             shell
                 .judged(&[&run[..], &LONG].concat())
                 .code(0)
-                .says("checked in stretches");
+                .says("checked in windows");
             assert!(!journal(&shell).with_extension("").exists());
             shell
                 .schism(&["check", "latest"])
                 .code(0)
-                .says("checked in stretches");
+                .says("checked in windows");
             let long = verdict(&shell);
             fs::remove_file(shell.path().join("runs/latest/speed.json")).unwrap();
             unpack(&shell);

@@ -280,7 +280,7 @@ fn a_crashed_node_is_reported_and_restarted_for_the_final_reads() {
         eventually(Duration::from_secs(120), || {
             std::fs::read_to_string(&history).is_ok_and(|text| text.contains("\"ok\""))
         }),
-        "no call succeeded"
+        "no operation succeeded"
     );
     // Simulate a crash of n2 by killing its process directly, not through schism. Schism must notice the crash by itself.
     let here = shell.path().to_str().expect("UTF-8");
@@ -382,7 +382,7 @@ mod nightly {
         let text = orders.expect("orders were given");
         let clocks = text.matches("\"clock\"").count();
         assert!(clocks > 0, "no clock fault was ordered: {text}");
-        assert!(!ran.err.contains("no call has ended"), "{}", ran.err);
+        assert!(!ran.err.contains("no operation has ended"), "{}", ran.err);
 
         std::fs::remove_file(shell.path().join("schism.yaml")).expect("it is there");
         let ran = shell.schism(&["run", "embedded", "--faults", "all", "--time", "4s"]);

@@ -42,7 +42,7 @@ fn calls_during(shell: &Shell, fault: u64) -> Vec<(bool, u64)> {
             calls.push((event["type"] == "ok", (now - began) / 1_000_000));
         }
     }
-    assert!(!calls.is_empty(), "no call during fault {fault}");
+    assert!(!calls.is_empty(), "no operation during fault {fault}");
     calls
 }
 

@@ -29,7 +29,7 @@ fn faults_strike_etcd_at_moments_and_a_moment_that_never_comes_is_no_pass() {
     shell
         .schism(&["run", "script.yaml"])
         .code(3)
-        .says("that moment was not reached");
+        .says("that trigger point was not reached");
     let steps = std::fs::read_to_string(latest.join("faults.jsonl")).expect("written by the run");
     let steps: Vec<FaultEvent> = steps
         .lines()

@@ -200,7 +200,7 @@ fn sabotage(
         story.push_str(&planter.join().expect("the thread does not panic"));
         let seen = if seen { "a" } else { "no" };
         story.push_str(&format!(
-            "`abort` ran after {when:.1} s, when {seen} call had seen garbage\n"
+            "`abort` ran after {when:.1} s, when {seen} operation had seen garbage\n"
         ));
         aborted
             .map(drop)
@@ -220,7 +220,7 @@ fn remove(
     for _ in 0..BEFORE_REMOVAL {
         while !journal.has(&latest.join("history.jsonl"), r#""type":"ok""#) {
             if !run.goes_on() {
-                return Err("too few calls succeeded".into());
+                return Err("too few operations succeeded".into());
             }
         }
     }

@@ -41,7 +41,7 @@ fn a_test_has_no_faults_and_its_nodes_begin_at_n0() {
     .code(0)
     .says("echo × none")
     .says(r#""node_ids":["n0","n1"]"#)
-    .says("0.00 per call between servers");
+    .says("0.00 per operation between servers");
 }
 
 #[test]
@@ -70,7 +70,7 @@ fn messages_and_stable_latency_are_measured() {
     assert!(0 < median && median <= number("/measures/stable_latency/max_ms"));
 
     let between = format!(
-        "{:.2} per call between servers",
+        "{:.2} per operation between servers",
         (3 * values) as f64 / calls as f64
     );
     let maximum = "until a value is on every node";

@@ -33,7 +33,7 @@ fn messages_may_be_lost_and_doubled_and_nodes_paused() {
         "target.latency=20ms",
     ];
     let ended = run(&shell(), "broadcast.py", "broadcast", &more).code(0);
-    ended.says("per call in all");
+    ended.says("per operation in all");
 }
 
 #[test]

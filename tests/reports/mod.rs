@@ -187,7 +187,7 @@ fn the_proof_is_least(shell: &Shell, finding: &Value) {
         assert!(!same, "without {call}: {told}");
         tried += 1;
     }
-    assert!(tried > 0, "found no call to remove from\n{text}");
+    assert!(tried > 0, "found no operation to remove from\n{text}");
 }
 
 #[test]
@@ -234,7 +234,7 @@ fn an_unreachable_cluster_is_recorded_as_a_run_with_an_error_page() {
             "The run broke, so there is no verdict about etcd",
             &message,
             "neither a pass nor a fail",
-            "No call had been made.",
+            "No operation had been sent.",
             &format!("schism doctor etcd --node 'db-7=127.0.0.1:{port}' --ssh-user nobody"),
             "failed: db-7",
         ]);

@@ -210,7 +210,7 @@ impl Run {
                 all.len()
             );
         }
-        let rows = "[aria-label='Calls by function'] tbody";
+        let rows = "[aria-label='Operations by function'] tbody";
         let shown = self
             .texts(&format!("{rows} th"))
             .into_iter()
@@ -371,7 +371,7 @@ impl Run {
             );
             let panel = self.text("#x-picked");
             let index = panel
-                .split_once("Call ")
+                .split_once("Operation ")
                 .and_then(|it| it.1.split(' ').next())
                 .expect("a call is selected");
             let call = self.call(finding, index);
@@ -532,7 +532,7 @@ fn the_timeline_follows_clicks_searches_links_and_back() {
     let finding = run.findings().remove(0);
 
     let all = &run.calls["register"];
-    let of = |n: usize| format!("{n} of {} calls match", all.len());
+    let of = |n: usize| format!("{n} of {} operations match", all.len());
     let read = all
         .iter()
         .find(|it| it.is_ok("read") && it.key == 1 && it.result.is_u64())
@@ -566,7 +566,7 @@ fn the_timeline_follows_clicks_searches_links_and_back() {
         run.browser.click("#x-after", None);
     }
     run.browser.click("#x-in", None);
-    assert!(run.text("#x-rows").starts_with("Calls 1–"));
+    assert!(run.text("#x-rows").starts_with("Operations 1–"));
 
     // The search is still set.
     run.click_through(&finding);

@@ -39,7 +39,7 @@ pub(crate) trait System<O: Operation> {
 pub(crate) enum Progress<R> {
     /// The call needs more steps, or has to wait.
     Going,
-    /// The call took effect.
+    /// The operation took effect.
     Done(R),
     /// The call did not take effect and never will, for this reason.
     Failed(&'static str),

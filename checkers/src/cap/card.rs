@@ -198,7 +198,7 @@ impl Cap<'_> {
     pub const DECIDES: &'static str =
         "what each side of a partition gave up: consistency or availability";
     /// The limits of its verdicts.
-    pub const LIMITS: &'static str = "never fails, because giving up either is not a violation; unknown if no call was made during a partition";
+    pub const LIMITS: &'static str = "never fails, because giving up either is not a violation; unknown if no operation was sent during a partition";
 
     /// Returns the card, or `None` if no partition took effect.
     pub fn card(&self, calls: &Classified<'_>) -> Option<Card> {
@@ -308,7 +308,7 @@ impl Card {
         if reads + writes == 0 {
             return Verdict::Unknown(Cause {
                 code: "cap/no-calls".to_owned(),
-                text: "no call was made to a known node during a partition".to_owned(),
+                text: "no operation was sent to a known node during a partition".to_owned(),
                 remedy: "raise the rate, make partitions last longer, and bind clients to nodes"
                     .to_owned(),
             });

@@ -93,7 +93,7 @@ impl Progress {
                     }));
                 }
             }
-            counts.push((format!("partitions that kept the promise {key}"), kept));
+            counts.push((format!("partitions that kept the guarantee {key}"), kept));
             untested.extend((kept == 0).then_some(key));
         }
         breaches.sort_by_key(|it| (it.outage.from.0 + it.limit.0, it.of == Use::Read));
@@ -109,7 +109,7 @@ impl Progress {
         Verdict::Unknown(Cause {
             code: "progress/untested".to_owned(),
             text: format!(
-                "no partition has shown whether the system keeps the promise {}",
+                "no partition has shown whether the system keeps the guarantee {}",
                 untested.join(" or ")
             ),
             remedy: "inject such partitions alone, and for longer than the promised time"
@@ -171,7 +171,7 @@ impl Breach<'_> {
             property: "available".to_owned(),
             explanation: format!(
                 "During {}, {who} ({}) answered no {call} for {}, from {from} to {until}, although clients kept asking and no other fault was in force. \
-                 The promise is {}.",
+                 The guarantee is {}.",
                 self.fault.label(),
                 self.side.nodes.join(" "),
                 time(self.outage.length()),

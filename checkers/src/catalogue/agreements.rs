@@ -46,7 +46,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "phantom-decision",
             "decision that nobody proposed",
-            "an answer named a value that no call had proposed",
+            "an answer named a value that no operation had proposed",
             "propose 1 → 7",
             "consensus",
             "answers or messages that belong to another decision; a value that recovery made up",
@@ -64,10 +64,10 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "decided-failed-proposal",
             "decision for a proposal that failed",
-            "an answer named a value that only a failed call had proposed",
+            "an answer named a value that only a failed operation had proposed",
             "propose 1 fails · learn → 1",
             "consensus",
-            "a client or a system that reported a call as failed although it took effect",
+            "a client or a system that reported an operation as failed although it took effect",
             "Cachin et al. 2011, module 5.2 (validity)",
         ),
         row(
@@ -103,7 +103,7 @@ pub(super) fn rows() -> Vec<Row> {
             "a read saw a value that only failed writes had written",
             "write 1 to all rows fails · read → [1 1]",
             "atomic-commit",
-            "reads without locks or snapshots; a call reported as failed although it took effect",
+            "reads without locks or snapshots; an operation reported as failed although it took effect",
             "Adya 1999, 3.1",
         ),
         row(
@@ -112,7 +112,7 @@ pub(super) fn rows() -> Vec<Row> {
             "a read saw a value that was written only after the read had ended",
             "read → [1 1], then write 1 to all rows",
             "atomic-commit",
-            "a write that the client retried and recorded as a new call",
+            "a write that the client retried and recorded as a new operation",
             "Adya 1999, 3.1",
         ),
         row(

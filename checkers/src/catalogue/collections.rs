@@ -89,7 +89,7 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         row(
             "aborted-read",
-            "effect of a failed call",
+            "effect of a failed operation",
             "a value was read or delivered although its addition was reported as failed",
             "add 1 fails · read → [1]",
             &[
@@ -99,7 +99,7 @@ pub(super) fn rows() -> Vec<Row> {
                 "total-queue",
                 "broadcast",
             ],
-            "a call reported as failed although it took effect; a retry after a failure",
+            "an operation reported as failed although it took effect; a retry after a failure",
             "Adya 1999, 4.2.1 (G1a), applied to single additions",
         ),
         row(
@@ -108,7 +108,7 @@ pub(super) fn rows() -> Vec<Row> {
             "a value was read or delivered before its addition was requested",
             "read → [1], ends · add 1",
             &["set", "set-full", "linearizable-set", "total-queue"],
-            "an answer that is attributed to the wrong call",
+            "an answer that is attributed to the wrong operation",
             JEPSEN,
         ),
         row(
@@ -201,7 +201,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "duplicate-id",
             "duplicate id",
-            "two calls were given the same id",
+            "two operations were given the same id",
             "generate → 7 · generate → 7",
             &["unique-ids"],
             "ids from clocks or counters that nodes do not coordinate; a counter that is reset by a restart",
@@ -210,7 +210,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "wrong-echo",
             "wrong echo",
-            "the text of an answer differs from the text of its call",
+            "the text of an answer differs from the text of its operation",
             "echo \"a\" → \"b\"",
             &["echo"],
             "an answer to a different request; a stored request that the next one overwrites",

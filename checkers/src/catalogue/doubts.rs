@@ -25,7 +25,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "checker/disagreement",
-        words: "two algorithms disagreed about the same calls, which is a bug in schism",
+        words: "two algorithms disagreed about the same operations, which is a bug in schism",
         remedy: "please report it, and attach the history",
     },
     Doubt {
@@ -46,11 +46,11 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "broadcast/nothing-sent",
         words: "no message was acknowledged",
-        remedy: "check the errors of the calls",
+        remedy: "check the errors of the operations",
     },
     Doubt {
         code: "cap/no-calls",
-        words: "no call was made to a known node during a partition",
+        words: "no operation was sent to a known node during a partition",
         remedy: "raise the rate, make partitions last longer, and bind clients to nodes",
     },
     Doubt {
@@ -61,7 +61,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "consensus/never-decided",
         words: "no client ever learned of a decision",
-        remedy: "check the errors of the calls, or give the cluster time to decide",
+        remedy: "check the errors of the operations, or give the cluster time to decide",
     },
     Doubt {
         code: "dirty-read/nothing-read-again",
@@ -70,13 +70,13 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "echo/none",
-        words: "no call was answered",
-        remedy: "check the errors of the calls",
+        words: "no operation was answered",
+        remedy: "check the errors of the operations",
     },
     Doubt {
         code: "election/no-leader",
         words: "no answer ever named a leader",
-        remedy: "check the errors of the calls",
+        remedy: "check the errors of the operations",
     },
     Doubt {
         code: "job/none-succeeded",
@@ -95,7 +95,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "long/too-many-suspects",
-        words: "the run was judged in stretches, and more keys needed a second look than could get one; those that did showed no violation",
+        words: "the run was judged in windows, and more keys needed a second look than could get one; those that did showed no violation",
         remedy: "make shorter runs with --time and --repeat, or raise run.long_after",
     },
     Doubt {
@@ -112,7 +112,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "monotonic/nothing-read",
         words: "no row was acknowledged, or no table was read",
-        remedy: "check the errors of the calls",
+        remedy: "check the errors of the operations",
     },
     Doubt {
         code: "producer-order/nothing-to-compare",
@@ -121,7 +121,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "progress/untested",
-        words: "no partition has shown whether the system keeps a promise of `run.progress`",
+        words: "no partition has shown whether the system keeps a guarantee of `run.progress`",
         remedy: "inject such partitions alone, and for longer than the promised time",
     },
     Doubt {
@@ -148,7 +148,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "write-skew/nothing-inserted",
         words: "no insert succeeded",
-        remedy: "check the errors of the calls",
+        remedy: "check the errors of the operations",
     },
     Doubt {
         code: "bank/never-read",
@@ -173,7 +173,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "lock/never-acquired",
         words: "no lock was ever acquired",
-        remedy: "check the errors of the calls",
+        remedy: "check the errors of the operations",
     },
     Doubt {
         code: "queue/not-drained",
@@ -193,7 +193,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "unique-ids/none",
         words: "no id was handed out",
-        remedy: "check the errors of the calls",
+        remedy: "check the errors of the operations",
     },
     Doubt {
         code: "isolation/mixed-keys",
@@ -212,8 +212,8 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "revisions/nothing-read",
-        words: "no call found a key",
-        remedy: "check the errors of the calls",
+        words: "no operation found a key",
+        remedy: "check the errors of the operations",
     },
     Doubt {
         code: "revisions/silent-watches",
@@ -237,8 +237,8 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "stats/nothing-succeeded",
-        words: "at least one kind of call never succeeded",
-        remedy: "check the errors: the target may be unreachable, or may not support the call",
+        words: "at least one kind of operation never succeeded",
+        remedy: "check the errors: the target may be unreachable, or may not support the operation",
     },
     Doubt {
         code: "coverage/no-reads",
@@ -248,7 +248,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "coverage/nothing-changed",
         words: "only reads succeeded",
-        remedy: "check the errors of the other calls, or raise --time or --rate",
+        remedy: "check the errors of the other operations, or raise --time or --rate",
     },
     Doubt {
         code: "coverage/no-faults",
@@ -267,7 +267,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "coverage/side-not-asked",
-        words: "one side of a partition received no calls",
+        words: "one side of a partition received no operations",
         remedy: "make faults last longer than --op-timeout, or raise --concurrency",
     },
     Doubt {
@@ -277,8 +277,8 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "coverage/no-calls-around-outage",
-        words: "faults took the whole system down, and calls did not succeed both before and after any of them",
-        remedy: "let calls succeed before the first fault (schedule.quiet.first), and check in the node logs whether the system came back",
+        words: "faults took the whole system down, and operations did not succeed both before and after any of them",
+        remedy: "let operations succeed before the first fault (schedule.quiet.first), and check in the node logs whether the system came back",
     },
     Doubt {
         code: "coverage/idle-during-faults",

@@ -70,8 +70,8 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         row(
             "int-poll-skip",
-            "message skipped within a call",
-            "the answer to one call skips a message that another consumer got",
+            "message skipped within an operation",
+            "the answer to one operation skips a message that another consumer got",
             "poll → 7@0 9@2, and 8@1 was polled elsewhere",
             RESUMED,
         ),
@@ -84,8 +84,8 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         row(
             "int-nonmonotonic-poll",
-            "log polled backwards within a call",
-            "the answer to one call has an offset that is not higher than the previous one",
+            "log polled backwards within an operation",
+            "the answer to one operation has an offset that is not higher than the previous one",
             "poll → 8@1 7@0",
             RESUMED,
         ),
@@ -98,8 +98,8 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         row(
             "int-nonmonotonic-send",
-            "sends in the wrong order within a call",
-            "one call sent two messages, and the second got the earlier offset",
+            "sends in the wrong order within an operation",
+            "one operation sent two messages, and the second got the earlier offset",
             "send 7, send 8 → at 1, at 0",
             "requests that are sent in parallel and retried",
         ),
@@ -120,7 +120,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "future-read",
             "message before it was sent",
-            "a message was polled by a call that ended before the message was sent",
+            "a message was polled by an operation that ended before the message was sent",
             "poll → 7@0, then send 7",
             "values that are not unique; a client that reports wrong times",
         ),

@@ -17,7 +17,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "crashed",
             "crash",
-            "a process of the system ended, and no fault ended it or excuses it",
+            "a process of the system ended, and no fault ended it or explains it",
             "partition {n1} | {n2 n3} · heal · n1 panics and ends",
             "running",
             "a failed assertion; an error that the code does not expect; somebody else killed the process",
@@ -41,7 +41,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "corrupt-value",
             "corrupt value",
-            "a call received a stored value that no client could have written",
+            "an operation received a stored value that no client could have written",
             "write 42 · read → \"4x2\"",
             "intact",
             "damaged files without checksums; a torn write; another program writes to the same keys",
@@ -62,10 +62,10 @@ pub(super) fn rows() -> Vec<Row> {
             ..row(
                 "wrong-answer",
                 "impossible answer",
-                "in a history file, a call succeeded with a result that no such call can have",
+                "in a history file, an operation succeeded with a result that no such operation can have",
                 "add 1 · read → 1 · read → \"one\"",
                 "intact",
-                "a damaged value; an answer that is meant for another call; a client that records an error as a success",
+                "a damaged value; an answer that is meant for another operation; a client that records an error as a success",
             )
         },
         row(
@@ -78,11 +78,11 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         row(
             "low-availability",
-            "too few successful calls",
-            "a smaller share of the calls succeeded than `run.availability` requires",
-            "partition {n1} | {n2 n3} · call on n1 · no answer",
+            "too few successful operations",
+            "a smaller share of the operations succeeded than `run.availability` requires",
+            "partition {n1} | {n2 n3} · operation on n1 · no answer",
             "available",
-            "a node waits for other nodes before it answers; a node refuses calls while it knows no leader",
+            "a node waits for other nodes before it answers; a node refuses operations while it knows no leader",
         ),
         row(
             "no-progress",
@@ -90,12 +90,12 @@ pub(super) fn rows() -> Vec<Row> {
             "during a partition, the nodes that should serve answered no read, or no write, for longer than `run.progress` allows",
             "partition {n1} | {n2 n3} · writes on n2 and n3 · no answer in time",
             "available",
-            "no node takes over from the leader; elections have long timeouts; calls are still sent to the old leader",
+            "no node takes over from the leader; elections have long timeouts; operations are still sent to the old leader",
         ),
         row(
             "suspicious-log",
-            "lead in a log",
-            "a log has a panic, a failed assertion or a sanitizer's report that no fault excuses; weaker leads, such as a digest mismatch, fail a run only with `run.fail_on_leads`",
+            "suspicious line in a log",
+            "a log has a panic, a failed assertion or a sanitizer's report that no fault explains; weaker signs, such as a digest mismatch, fail a run only with `run.fail_on_leads`",
             "n3 logs \"digest mismatch\" · n3 goes on serving",
             "self-consistent",
             "a bug that the system noticed itself; a harmless message that matches a pattern",

@@ -59,7 +59,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "false-refusal",
             "refusal that cannot be true",
-            "a call was refused because its key did not exist or held another value, although the key certainly existed or held that value",
+            "an operation was refused because its key did not exist or held another value, although the key certainly existed or held that value",
             "write 3, acknowledged · cas 3→4 fails with precondition-failed",
             "a comparison with a stale copy; values of different types are compared; a conflict or a timeout is reported with the wrong error",
             "Maelstrom, doc/protocol.md, Errors",
@@ -69,7 +69,7 @@ pub(super) fn rows() -> Vec<Row> {
             "aborted read",
             "a read returned a value whose write was reported as failed",
             "write 1 fails · read → 1",
-            "a call reported as failed although it took effect; a retry after a failure",
+            "an operation reported as failed although it took effect; a retry after a failure",
             "Adya 1999, 4.2.1 (G1a), applied to single writes",
         ),
         row(
@@ -77,7 +77,7 @@ pub(super) fn rows() -> Vec<Row> {
             "read of a later write",
             "a read returned a value before its write was invoked",
             "read → 1, ends · write 1",
-            "an answer that is attributed to the wrong call; a client that silently retries a call",
+            "an answer that is attributed to the wrong operation; a client that silently retries an operation",
             HERLIHY,
         ),
         row(
@@ -90,16 +90,16 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         row(
             "not-linearizable",
-            "no order explains the calls",
-            "the calls on an object (of any type) have no order that both respects real time and explains their results",
+            "no order explains the operations",
+            "the operations on an object (of any type) have no order that both respects real time and explains their results",
             "enqueue 1, enqueue 2, in this order · dequeue → 2 · dequeue → 1",
-            "replicas that apply calls in different orders; answers sent before a call took effect, or long after",
+            "replicas that apply operations in different orders; answers sent before an operation took effect, or long after",
             HERLIHY,
         ),
         row(
             "non-linearizable",
-            "no order explains the calls",
-            "no order of the calls that respects real time explains what was returned",
+            "no order explains the operations",
+            "no order of the operations that respects real time explains what was returned",
             "write 1, write 2 overlap · read → 1 · read → 2 · read → 1",
             "any cause of the other register anomalies, when values were written more than once and no simpler anomaly can be identified",
             HERLIHY,

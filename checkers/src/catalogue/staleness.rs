@@ -33,7 +33,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "unfounded-read",
             "value from nowhere",
-            "a read returned a value that nobody had tried to write by the time the read ended, or that only a failed call wrote",
+            "a read returned a value that nobody had tried to write by the time the read ended, or that only a failed operation wrote",
             "read → 7, and no write of 7",
             "corruption; a decoding error; data left over from an earlier run",
             "Golab, Li & Shah 2011 (Δ-atomicity)",

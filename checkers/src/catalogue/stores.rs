@@ -144,14 +144,14 @@ pub(super) fn revisions() -> Vec<Row> {
         row(
             "revision-backwards",
             "the revision went back",
-            "a call was answered with an older revision than one that ended before it began, or made a change without a newer one",
+            "an operation was answered with an older revision than one that ended before it began, or made a change without a newer one",
             "put → revision 7 · then read → revision 6",
             RESTART,
         ),
         row(
             "revision-reused",
             "a revision was given twice",
-            "two calls changed keys at the same revision",
+            "two operations changed keys at the same revision",
             "put 1 → revision 7 · put 2 → revision 7",
             RESTART,
         ),
@@ -160,7 +160,7 @@ pub(super) fn revisions() -> Vec<Row> {
             ..row(
                 "revision-skipped",
                 "a revision without a change",
-                "the store has no other clients, and reached a revision that no call and no end of a lease can have made",
+                "the store has no other clients, and reached a revision that no operation and no end of a lease can have made",
                 "put → revision 3 · the next put → revision 6",
                 "a member that applies a part of its log again after a crash",
             )
@@ -189,7 +189,7 @@ pub(super) fn revisions() -> Vec<Row> {
         row(
             "aborted-read",
             "a refused change took effect",
-            "a key had a value from a call that failed, was refused, or whose condition was false",
+            "a key had a value from an operation that failed, was refused, or whose condition was false",
             "commit (put 1=5, read at revision 999) → refused · read → 1=5@7",
             "a transaction that is checked while it is applied, and not before",
         ),
@@ -202,22 +202,22 @@ pub(super) fn revisions() -> Vec<Row> {
         ),
         row(
             "wrongly-accepted",
-            "a call that had to be refused",
-            "a call was carried out although it changes a key twice, or needs a revision or a lease that does not exist",
+            "an operation that had to be refused",
+            "an operation was carried out although it changes a key twice, or needs a revision or a lease that does not exist",
             "compact to revision 7 · then read at revision 6 → an answer",
             "a compaction or a revocation that a restart forgot",
         ),
         row(
             "wrongly-refused",
             "a refusal without a reason",
-            "a call was refused for a revision or a lease that must exist",
+            "an operation was refused for a revision or a lease that must exist",
             "grant lease 3 for an hour · then put with lease 3 → refused",
             RESTART,
         ),
         row(
             "lease-outlived",
             "a key outlived its lease",
-            "a key was there after its lease had been revoked or refused, or long after the lease's time although no call failed: five minutes, or 30 seconds of final reads",
+            "a key was there after its lease had been revoked or refused, or long after the lease's time although no operation failed: five minutes, or 30 seconds of final reads",
             "put 1=5 with lease 3 · revoke lease 3 → revision 8 · read at revision 8 → 1=5@7",
             "keys that are not attached to their leases again after a restart",
         ),
@@ -279,7 +279,7 @@ pub(super) fn consumers() -> Vec<Row> {
             "message delivered before it was sent",
             "a fetch ended with a message before its publish began",
             "fetch → [1], ends · publish 1",
-            "messages left over from an earlier run; an answer that is attributed to the wrong call",
+            "messages left over from an earlier run; an answer that is attributed to the wrong operation",
         ),
     ]
 }

@@ -248,7 +248,9 @@ impl Audit {
             ),
             _ => {
                 let words = |(caveat, times)| {
-                    format!("found lost writes ({times} times), which a caveat allows: {caveat}")
+                    format!(
+                        "found lost writes ({times} times), which the system documents: {caveat}"
+                    )
                 };
                 Verdict::Pass(Evidence {
                     anomalies: Vec::from_iter(allowed.map(words)),

@@ -177,7 +177,7 @@ fn a_caveat_must_allow_each_lost_write() {
         )
     };
     assert!(
-        matches!(lost(2), Verdict::Pass(it) if it.anomalies == ["found lost writes (2 times), which a caveat allows: a failover"])
+        matches!(lost(2), Verdict::Pass(it) if it.anomalies == ["found lost writes (2 times), which the system documents: a failover"])
     );
     assert!(
         matches!(lost(50), Verdict::Fail(it) if it[0].witness == [Index(2), Index(6)] && it[0].more == 0)

@@ -51,7 +51,7 @@ pub(super) fn accuse<M: Object>(
     let last = spans().find(|span| span.completed == Some(until));
     let starts = spans().map(|span| span.start);
     Judged::Impossible(Box::new(Finding {
-        title: format!("no order explains the calls{on}"),
+        title: format!("no order explains the operations{on}"),
         property: "linearizable".to_owned(),
         explanation: explain(history, one, &witness, until, ordered),
         key,
@@ -67,7 +67,9 @@ pub(super) fn accuse<M: Object>(
 /// their key, such as ` on key 17`.
 pub(super) fn contradicted(calls: usize, on: &str) -> Judged {
     Judged::GaveUp(Cause {
-        text: format!("two algorithms disagree about {calls} calls{on}, which is a bug in schism"),
+        text: format!(
+            "two algorithms disagree about {calls} operations{on}, which is a bug in schism"
+        ),
         ..Cause::of("checker/disagreement")
     })
 }

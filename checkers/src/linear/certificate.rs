@@ -98,22 +98,22 @@ pub enum Refusal {
     #[error("key {0} has two orders")]
     SharedKey(Key),
     /// The history does not have this call.
-    #[error("no call begins at event {}", .0.0)]
+    #[error("no operation begins at event {}", .0.0)]
     NoCall(Index),
     /// This call certainly did not happen.
-    #[error("the call at event {} failed", .0.0)]
+    #[error("the operation at event {} failed", .0.0)]
     Failed(Index),
     /// This call belongs to another object.
-    #[error("the call at event {} is listed in the order for other keys", .0.0)]
+    #[error("the operation at event {} is listed in the order for other keys", .0.0)]
     Elsewhere(Index),
     /// This call occurs twice.
-    #[error("the call at event {} appears twice", .0.0)]
+    #[error("the operation at event {} appears twice", .0.0)]
     Twice(Index),
     /// This call succeeded, but the certificate lacks the call or one of its parts.
-    #[error("the call at event {} succeeded, but is missing from the certificate", .0.0)]
+    #[error("the operation at event {} succeeded, but is missing from the certificate", .0.0)]
     Missing(Index),
     /// The order contradicts real time: the call `late` ended before the call `early` began, but the order puts `early` first.
-    #[error("the call at event {} ended before the one at event {} began, but comes after it", late.0, early.0)]
+    #[error("the operation at event {} ended before the one at event {} began, but comes after it", late.0, early.0)]
     RealTime {
         /// The call that began later, but comes first in the order.
         early: Index,
@@ -121,7 +121,7 @@ pub enum Refusal {
         late: Index,
     },
     /// The model does not allow this call at its position.
-    #[error("the model does not allow the call at event {} after those before it", .0.0)]
+    #[error("the model does not allow the operation at event {} after those before it", .0.0)]
     Impossible(Index),
     /// A model of the user's failed, for this reason.
     #[error("{0}")]
@@ -326,7 +326,7 @@ mod tests {
                 Refusal::SharedKey(Key::Int(7)),
             ),
             (
-                "no call",
+                "no operation",
                 refused(|c| calls(c, |all| all.push(Placed::Call(Index(4))))),
                 Refusal::NoCall(index(4)),
             ),

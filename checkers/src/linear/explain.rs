@@ -64,7 +64,7 @@ pub(super) fn tell(
     });
     if doubtful && !matches!(story, Story::FromNowhere { .. }) {
         sentences.push(
-            "A call that would have written one of these values was reported as failed; if it took effect after all, \
+            "An operation that would have written one of these values was reported as failed; if it took effect after all, \
              this may not be a violation."
                 .to_owned(),
         );
@@ -101,7 +101,7 @@ pub(super) fn tell(
         until,
         minimal,
         confidence: match doubtful {
-            true => "certain unless a failed call was misreported".to_owned(),
+            true => "certain unless a failed operation was misreported".to_owned(),
             false => "certain".to_owned(),
         },
         ..Finding::new(code)
@@ -188,7 +188,7 @@ impl Explainer<'_> {
                 format!("process {process} read key {key}{on} and got {value}")
             }
             _ if op.is_info() => format!(
-                "process {process} called {}{on}, which took effect, as other calls show",
+                "process {process} called {}{on}, which took effect, as other operations show",
                 self.what(span)
             ),
             _ => format!("{} of process {process}{on} succeeded", self.what(span)),
@@ -231,7 +231,7 @@ impl Explainer<'_> {
                         vec![
                             format!("{what}."),
                             format!(
-                                "No call ever tried to set key {} to {value}.",
+                                "No operation ever tried to set key {} to {value}.",
                                 self.register.key
                             ),
                         ],
@@ -246,7 +246,7 @@ impl Explainer<'_> {
                     vec![
                         format!("{}, at {}.", capital(&self.observation(seen)), end(seen)),
                         format!(
-                            "That value did not exist yet: the only call that writes it, {} of process {}{}, began \
+                            "That value did not exist yet: the only operation that writes it, {} of process {}{}, began \
                              {} later, at {}.",
                             self.what(self.span(made)),
                             self.span(made).process.0,
@@ -345,7 +345,11 @@ impl Explainer<'_> {
                      moments explains all {} results.",
                     witness.len()
                 ));
-                ("non-linearizable", "no order explains the calls", sentences)
+                (
+                    "non-linearizable",
+                    "no order explains the operations",
+                    sentences,
+                )
             }
         }
     }
@@ -395,7 +399,7 @@ impl Explainer<'_> {
                 self.what(self.span(a)),
                 time(a).1
             ),
-            _ => "the other calls of the proof allow no other order.".to_owned(),
+            _ => "the other operations of the proof allow no other order.".to_owned(),
         }
     }
 

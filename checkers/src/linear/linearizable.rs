@@ -86,7 +86,7 @@ impl Judged {
         if witness.len() <= ORACLE && brute::linearizable(&problem(&alone, &alone.ops)) {
             self.gave_up = Some(Cause {
                 text: format!(
-                    "two algorithms disagree about {} calls on key {}, which is a bug in schism",
+                    "two algorithms disagree about {} operations on key {}, which is a bug in schism",
                     witness.len(),
                     register.key
                 ),
@@ -105,7 +105,7 @@ impl Checker<Register> for Linearizable {
     }
 
     fn decides(&self) -> String {
-        "every call on a key appears to take effect at a single moment between its start and its answer".to_owned()
+        "every operation on a key appears to take effect at a single moment between its start and its answer".to_owned()
     }
 
     fn limits(&self) -> &'static str {
@@ -306,7 +306,7 @@ fn judge_by_search(
                 judged.gave_up = Some(Cause {
                     code: "budget/search".to_owned(),
                     text: format!(
-                        "the search stopped on key {} after finding a valid order for {} of its {} calls",
+                        "the search stopped on key {} after finding a valid order for {} of its {} operations",
                         register.key,
                         ops.iter().filter(ended).count(),
                         ops.len(),

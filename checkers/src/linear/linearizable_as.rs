@@ -82,7 +82,7 @@ impl<M: Object> Checker<M::Recorded> for LinearizableAs<M> {
 
     fn decides(&self) -> String {
         format!(
-            "every call on a {} appears to take effect at a single moment between its start and its answer",
+            "every operation on a {} appears to take effect at a single moment between its start and its answer",
             M::NAME
         )
     }
@@ -179,7 +179,7 @@ fn judge<M: Object>(
         (Answer::Exhausted { at }, None) => Judged::GaveUp(Cause {
             code: "budget/search".to_owned(),
             text: format!(
-                "the search stopped{} after finding a valid order for {} of {} calls",
+                "the search stopped{} after finding a valid order for {} of {} operations",
                 place(one).1,
                 ended_before(question.index(at)),
                 one.spans.len(),
@@ -266,12 +266,12 @@ mod tests {
             p3@n2:                                   |-dequeue 1 -> 30-|",
         );
         let expected = Finding {
-            title: "no order explains the calls on key 1".to_owned(),
+            title: "no order explains the operations on key 1".to_owned(),
             property: "linearizable".to_owned(),
             explanation: "Process 0 on n1: enqueue 1 10, 0:00.000 to 0:00.000. Process 0 on n1: enqueue 1 20, \
                           0:00.000 to 0:00.000. Process 1 on n2: dequeue 1 \u{2192} 20, 0:00.000 to 0:00.000. Each \
                           must take effect at one moment between its start and its end, but no choice of moments \
-                          explains all answers. The 3 calls on key 1 that had ended before 0:00.000 have a valid \
+                          explains all answers. The 3 operations on key 1 that had ended before 0:00.000 have a valid \
                           order; no valid order remains after the answer that process 1 got to dequeue 1 at 0:00.000.".to_owned(),
             key: Some(Key::Int(1)),
             witness: vec![Index(0), Index(4), Index(6)],

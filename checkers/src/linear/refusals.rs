@@ -279,12 +279,12 @@ impl Proof {
                 "{value} was written only once, and {} still found it",
                 words.place(again)
             ),
-            None => format!("no call can have {change} it in between"),
+            None => format!("no operation can have {change} it in between"),
         };
         Told {
             title: format!("{title}{}", on_key(Some(key))),
             explanation: format!(
-                "{sight} {} That says that key {key} {said}, but {why}. Maelstrom and Knossos ignore calls that failed, so they pass this.",
+                "{sight} {} That says that key {key} {said}, but {why}. Maelstrom and Knossos ignore operations that failed, so they pass this.",
                 words.call(at)
             ),
             key: Some(key.clone()),

@@ -50,7 +50,7 @@ pub(super) fn sentences<O: Codec>(history: &History<O>, witness: &[usize]) -> Ve
     let mut sentences = Vec::new();
     if hidden > 0 {
         sentences.push(format!(
-            "These are the last {TOLD} of {} calls.",
+            "These are the last {TOLD} of {} operations.",
             witness.len()
         ));
     }
@@ -74,7 +74,7 @@ pub(super) fn explain<M: Object>(
         let what = M::Recorded::describe_call(&last.call);
         sentences.push(format!(
             "Each must take effect at one moment between its start and its end, but no choice of moments explains all \
-             answers. The {ordered} calls{} that had ended before {end} have a valid order; no valid order remains \
+             answers. The {ordered} operations{} that had ended before {end} have a valid order; no valid order remains \
              after the answer that process {} got to {what} at {end}.",
             place(one).1,
             last.process.0,

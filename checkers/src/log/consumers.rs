@@ -264,7 +264,7 @@ impl Judge<'_, '_, '_> {
     fn went_back(&mut self, key: u32, (last, before): (i64, usize), (offset, at): (i64, usize)) {
         let log = self.logs.keys[key as usize];
         let (code, inside) = match before == at {
-            true => ("int-nonmonotonic-poll", " within one call"),
+            true => ("int-nonmonotonic-poll", " within one operation"),
             false => ("nonmonotonic-poll", ""),
         };
         let words = &self.words;
@@ -312,7 +312,7 @@ impl Judge<'_, '_, '_> {
             return;
         };
         let (code, inside) = match before.at == at {
-            true => ("int-poll-skip", " within one call"),
+            true => ("int-poll-skip", " within one operation"),
             false => ("poll-skip", ""),
         };
         self.findings.add(code, &[missed.at, before.at, at], || Told {

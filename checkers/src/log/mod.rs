@@ -168,7 +168,9 @@ impl Streams {
         if let Some(lag) = lag::worst(logs, history) {
             let behind = duration(Duration::from_nanos(lag.behind.0));
             let (key, Index(at)) = (logs.keys[lag.key as usize], lag.poll);
-            notes.push(format!("the worst lag was {behind}: log {key}, call {at}"));
+            notes.push(format!(
+                "the worst lag was {behind}: log {key}, operation {at}"
+            ));
         }
         let mut evidence = evidence(
             [

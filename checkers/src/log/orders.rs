@@ -230,7 +230,7 @@ fn inconsistent(logs: &Logs<'_>, words: &Words<'_, Log>, findings: &mut Findings
             findings.add("inconsistent-offsets", &[a.at, b.at], || Told {
                 title: format!("two messages at offset {} of log {key}", a.offset),
                 explanation: format!(
-                    "{} {} So these calls saw different messages at offset {} of log {key}: {} and {}.",
+                    "{} {} So these operations saw different messages at offset {} of log {key}: {} and {}.",
                     words.call(a.at),
                     words.call(b.at),
                     a.offset,

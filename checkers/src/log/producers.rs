@@ -37,7 +37,7 @@ pub(super) fn judge(logs: &Logs<'_>, history: &History<Log>, findings: &mut Find
         }
         let key = logs.keys[sent.key as usize];
         let (code, inside) = match before.at == sent.at {
-            true => ("int-nonmonotonic-send", " within one call"),
+            true => ("int-nonmonotonic-send", " within one operation"),
             false => ("nonmonotonic-send", ""),
         };
         findings.add(code, &[before.at, sent.at], || Told {

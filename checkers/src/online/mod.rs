@@ -73,7 +73,7 @@ impl<O: Operation, W: OnlineChecker<O> + ?Sized> OnlineChecker<O> for Box<W> {
     }
 }
 
-/// A call that ended.
+/// An operation that ended.
 pub struct Ended<'a, O: Operation> {
     /// The call.
     pub call: &'a O::Call,

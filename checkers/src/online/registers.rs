@@ -238,7 +238,7 @@ impl Object {
             && *ended < start
         {
             let what = format!(
-                "returned {} after another call had seen it replaced",
+                "returned {} after another operation had seen it replaced",
                 word(value)
             );
             let Cluster { called, taken, .. } = self.clusters[seen];

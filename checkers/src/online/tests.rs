@@ -169,7 +169,7 @@ fn chains_of_compare_and_sets() {
             p0: |--write x 1--|
             p1:   |--cas x [1,2] info--|
             p2:                         |--read x -> 2--| |--read x -> 1--|",
-            "key x returned 1 after another call had seen it replaced",
+            "key x returned 1 after another operation had seen it replaced",
             vec![0, 1, 4, 6],
         ),
         (

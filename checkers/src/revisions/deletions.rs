@@ -267,7 +267,7 @@ fn tell(case: &mut Case<'_>, timeline: &Timeline, leases: &Leases, deletion: &De
     } = *deletion;
     let Some((last, put)) = put.filter(|_| sign != Sign::Event) else {
         return case.tell(WRONG_EVENT, &[at], || {
-            format!("No call can have deleted key {key} at revision {until}.")
+            format!("No operation can have deleted key {key} at revision {until}.")
         });
     };
     let start = || {
@@ -284,7 +284,7 @@ fn tell(case: &mut Case<'_>, timeline: &Timeline, leases: &Leases, deletion: &De
             });
         }
         (Sign::Unanswered(by), _) => case.tell(LOST_WRITE, &[put.by, by, at], || {
-            start() + ". But the second call took effect as if the key was absent then."
+            start() + ". But the second operation took effect as if the key was absent then."
         }),
         (_, Some((alive, by))) => case.tell(LOST_WRITE, &[put.by, at, by], || {
             format!(

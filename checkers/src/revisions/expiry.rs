@@ -62,7 +62,7 @@ fn check_from(
                 if quiet > allowed {
                     case.tell_of_all(OUTLIVED, &[grant, at], || {
                         let (key, seconds) = (entry.key, quiet.as_secs());
-                        format!("Key {key} has that lease, and is still there after {seconds} s in which every call was answered.")
+                        format!("Key {key} has that lease, and is still there after {seconds} s in which every operation was answered.")
                     });
                 }
             }

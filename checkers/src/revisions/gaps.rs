@@ -49,7 +49,7 @@ pub(super) fn check(case: &mut Case<'_>, timeline: &Timeline, leases: &Leases) {
             needed += 1;
             if own.is_empty() || causes.len() < needed {
                 return case.tell_of_all(SKIPPED, &[before, after], || {
-                    format!("No call and no end of a lease is left that can have made revision {free}, and the store has no other clients.")
+                    format!("No operation and no end of a lease is left that can have made revision {free}, and the store has no other clients.")
                 });
             }
         }

@@ -199,7 +199,7 @@ fn check_order(case: &mut Case<'_>, timeline: &Timeline) {
                 &[by, at, shown_by],
                 || {
                     format!(
-                        "The second call began after the first had ended at revision {earlier}."
+                        "The second operation began after the first had ended at revision {earlier}."
                     )
                 },
             );
@@ -217,7 +217,7 @@ impl Checker<Mvcc> for RevisionOrder {
     }
 
     fn limits(&self) -> &'static str {
-        "sound; incomplete: a missing key is excused if several deletes of unknown outcome or leases may have removed it, and a watch may end early"
+        "sound; incomplete: a missing key is tolerated if several deletes of unknown outcome or leases may have removed it, and a watch may end early"
     }
 
     fn check(&self, history: &History<Mvcc>, _: Budget) -> Verdict {

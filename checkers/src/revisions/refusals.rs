@@ -73,7 +73,7 @@ pub(super) fn check(case: &mut Case<'_>, timeline: &Timeline, leases: &Leases) -
                 case.tell(
                     ("wrongly-refused", "a refusal without a reason"),
                     &Vec::from_iter(proof.into_iter().chain([at])),
-                    || "No call gives the store that reason.".to_owned(),
+                    || "No operation gives the store that reason.".to_owned(),
                 );
             }
             continue;
@@ -104,9 +104,9 @@ pub(super) fn check(case: &mut Case<'_>, timeline: &Timeline, leases: &Leases) -
                 continue;
             };
             case.tell(
-                ("wrongly-accepted", "a call that had to be refused"),
+                ("wrongly-accepted", "an operation that had to be refused"),
                 &Vec::from_iter(proof.into_iter().chain([at])),
-                || format!("The last call had to be refused, because {why}."),
+                || format!("The last operation had to be refused, because {why}."),
             );
             break;
         }

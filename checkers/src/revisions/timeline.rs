@@ -164,7 +164,7 @@ impl Timeline {
         self.placed.insert(at, (revision, shown_by));
         if let Some(other) = self.owners.insert(revision, at) {
             case.tell(REUSED, &[other, at, shown_by], || {
-                format!("The first two calls both changed keys at revision {revision}.")
+                format!("The first two operations both changed keys at revision {revision}.")
             });
         }
         let span = &case.spans()[at];
@@ -243,7 +243,7 @@ impl Timeline {
         if !self.placed.contains_key(&by) {
             let words = || {
                 format!(
-                    "Only the first call puts {value} into key {key}, and it was not to have an effect."
+                    "Only the first operation puts {value} into key {key}, and it was not to have an effect."
                 )
             };
             return case.tell(
@@ -265,11 +265,11 @@ impl Timeline {
             ) = (self.placed[&by].0, known.unwrap_or_default());
             case.tell(WRONG_ENTRY, &[by, at], || match known {
                 None if revision == entry.changed => format!(
-                    "The first call put {value} into key {key} at revision {revision}, but another call changed that key at the same revision."
+                    "The first operation put {value} into key {key} at revision {revision}, but another operation changed that key at the same revision."
                 ),
-                None => format!("The first call put {value} into key {key} at revision {revision}, and not at {}.", entry.changed),
+                None => format!("The first operation put {value} into key {key} at revision {revision}, and not at {}.", entry.changed),
                 Some(_) => format!(
-                    "The put made version {version} of key {key}, created at revision {created}, with the lease {lease:?}. The second call found \
+                    "The put made version {version} of key {key}, created at revision {created}, with the lease {lease:?}. The second operation found \
                      version {}, created at revision {}, with the lease {:?}.",
                     entry.version, entry.created, entry.lease
                 ),
@@ -306,7 +306,7 @@ impl Timeline {
         if !is_fine {
             let calls = Vec::from_iter(self.owners.get(&revision).copied().into_iter().chain([at]));
             case.tell(WRONG_EVENT, &calls, || {
-                format!("No call can have deleted key {key} at revision {revision}.")
+                format!("No operation can have deleted key {key} at revision {revision}.")
             });
         }
     }

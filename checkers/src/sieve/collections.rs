@@ -479,7 +479,7 @@ impl<O: Collection> Mesh<O> for Collections<O> {
     fn blind_spot(&self, pace: Pace) -> Option<String> {
         O::ORDERED.then(|| {
             format!(
-                "a cycle through a key that had been idle for {} calls before the cycle was complete; and, on such a key, an anomaly \
+                "a cycle through a key that had been idle for {} operations before the cycle was complete; and, on such a key, an anomaly \
                  that reads show although they return every acknowledged append, such as a wrong order of its last appends",
                 pace.horizon
             )

@@ -143,7 +143,7 @@ impl<O: Operation> Bench<O> {
 
     fn limit(&mut self, kept: usize) {
         if kept > MOST_KEPT {
-            self.give_up("too many calls stay unfinished");
+            self.give_up("too many operations stay unfinished");
         }
     }
 }
@@ -228,11 +228,11 @@ impl<O: Operation> WindowedCheck<O> {
 
     /// Returns the verdict on the whole record, given a checker's verdict on the picked calls.
     pub fn conclude(&self, of_picked: Verdict) -> Verdict {
-        let of_some = |text: &str| format!("among the calls that got a second look: {text}");
+        let of_some = |text: &str| format!("among the operations that got a second look: {text}");
         match (of_picked, &self.bench.doubt) {
             (Verdict::Fail(findings), _) => Verdict::Fail(findings),
             _ if self.bench.is_violated => Verdict::Unknown(Cause {
-                text: "a violation was reported during the run, but the second look at its calls found none".to_owned(),
+                text: "a violation was reported during the run, but the second look at its operations found none".to_owned(),
                 ..Cause::of("checker/disagreement")
             }),
             (_, Some(doubt)) => Verdict::Unknown(doubt.clone()),

@@ -76,7 +76,7 @@ impl Mesh<Queue> for Queues {
                 }
                 facts.tried |= bit;
             }
-            QueueOp::Drain => bench.give_up("a queue is drained with one call"),
+            QueueOp::Drain => bench.give_up("a queue is drained with one operation"),
             QueueOp::Dequeue => {}
         }
     }

@@ -255,7 +255,7 @@ impl Mesh<Register> for Registers {
             };
             let findings = bench.judge(&mut one.kept, open.iter().cloned());
             if bench.doubt.is_some() && findings.is_empty() {
-                return bench.give_up("a stretch could not be judged");
+                return bench.give_up("a window could not be judged");
             }
             if findings.is_empty() {
                 one.let_go(&open, &sources);
@@ -272,7 +272,7 @@ impl Mesh<Register> for Registers {
                 let what = match unwritten {
                     Some(value) if one.has_let_go => {
                         format!(
-                            "key {key}: a call saw {value}, which had been replaced earlier or was never written"
+                            "key {key}: an operation saw {value}, which had been replaced earlier or was never written"
                         )
                     }
                     _ => finding.explanation,

@@ -215,7 +215,7 @@ impl Checker<Register> for BoundedStaleness {
                     findings.add("versions-behind", &calls, || Told {
                         title: format!("read more than {k} versions old on key {key}"),
                         explanation: format!(
-                            "In every order of these calls that respects real time, some read of key {key} returns \
+                            "In every order of these operations that respects real time, some read of key {key} returns \
                              a value that is not among the last {k} written."
                         ),
                         key: Some(key.clone()),
@@ -301,7 +301,7 @@ fn late(
     Told {
         title: format!("read {} behind on key {key}", duration(behind)),
         explanation: format!(
-            "These calls are possible only if a read may return a value that was current {} before the read \
+            "These operations are possible only if a read may return a value that was current {} before the read \
              began.{what}",
             duration(behind)
         ),

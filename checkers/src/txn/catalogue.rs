@@ -252,7 +252,7 @@ impl Anomaly {
                 "a committed transaction read a value written by one that failed",
                 "T1: append x 1, fails · T2: r x → [1]",
                 &[ReadCommitted],
-                "reads without locks or snapshots; a call reported as failed although it took effect",
+                "reads without locks or snapshots; an operation reported as failed although it took effect",
                 "Adya 1999, 4.2.1",
             ),
             Self::IntermediateRead => row(

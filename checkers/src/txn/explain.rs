@@ -156,7 +156,7 @@ impl Explainer<'_> {
         finding.title = format!("{} on key {key}", incident.anomaly.entry().name);
         finding.key = Some(key.clone());
         if doubtful {
-            finding.confidence = "certain unless a failed call was misreported".to_owned();
+            finding.confidence = "certain unless a failed operation was misreported".to_owned();
         }
         finding
     }

@@ -262,12 +262,12 @@ impl Checker<Register> for Sessions {
             ("keys", ops.keys.len() as u64),
         ];
         let mut notes = vec![
-            "a session is the calls of one process, up to its first call of unknown outcome"
+            "a session is the operations of one process, up to its first operation of unknown outcome"
                 .to_owned(),
         ];
         if ops.left_out > 0 {
             notes.push(format!(
-                "{} reads left out: their values were written more than once, or never by a call that may have taken effect",
+                "{} reads left out: their values were written more than once, or never by an operation that may have taken effect",
                 ops.left_out
             ));
         }

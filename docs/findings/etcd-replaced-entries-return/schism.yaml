@@ -4,7 +4,7 @@ workload: set
 repeat: 9  # seen in 1 of 2
 run: { concurrency: 32n, op_timeout: 2s, fail_fast: true, optional_steps: true }
 schedule:
-  # A snapshot follows every second entry, and must follow the last one. So the episodes differ by one write.
+  # A snapshot follows every second entry, and must follow the last one. So the rounds differ by one write.
   story:
     - episode replaced n1
     - cut n1

@@ -3,7 +3,7 @@ cluster: { lab: 3 }
 workload: register
 repeat: 5  # seen in 6 of 10
 run: { time: 12s, rate: 30/s, audit: true }
-# Each chore picks its kinds of purge at random.
+# Each admin operation picks its kinds of purge at random.
 schedule:
   script:
     - { at: 1s, inject: { maintenance: { chore: purge, at: n1 } }, for: 1s }

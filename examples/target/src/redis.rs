@@ -73,7 +73,7 @@ struct Client(BufReader<TcpStream>);
 
 const REFUSED: ErrorClass = ErrorClass::new(
     "refused",
-    "Redis refused the command, so the call did not take effect",
+    "Redis refused the command, so the operation did not take effect",
 );
 const LOST: ErrorClass = ErrorClass::new(
     "connection-lost",

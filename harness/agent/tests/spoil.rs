@@ -121,11 +121,11 @@ fn bits_are_flipped_in_the_chunks_of_one_stripe_and_flipped_back() {
         "a second apply must not overwrite the undo record"
     );
 
-    assert!(disk.undo().starts_with("4 pieces restored, 0 left alone"));
+    assert!(disk.undo().starts_with("4 chunks restored, 0 left alone"));
     assert_eq!(disk.read("data/a/wal"), before);
     assert_eq!(disk.status(), "0");
     assert!(!disk.path("records").exists(), "undo removes the record");
-    assert!(disk.undo().starts_with("0 pieces restored"));
+    assert!(disk.undo().starts_with("0 chunks restored"));
 }
 
 #[test]
@@ -163,7 +163,7 @@ fn an_end_that_was_cut_off_comes_back_unless_the_file_has_grown_since() {
         .unwrap();
     file.write_all(b"new").unwrap();
     assert_eq!(disk.status(), "0");
-    assert!(disk.undo().contains("0 pieces restored, 1 left alone"));
+    assert!(disk.undo().contains("0 chunks restored, 1 left alone"));
     assert_eq!(
         disk.read("data"),
         [&before[..2 * CHUNK + 200], b"new"].concat()
@@ -242,7 +242,7 @@ fn what_the_system_has_written_since_is_left_alone() {
     fs::remove_file(disk.path("data/three")).unwrap();
     std::os::unix::fs::symlink("/etc/passwd", disk.path("data/three")).unwrap();
     assert_eq!(disk.status(), "3");
-    assert!(disk.undo().starts_with("3 pieces restored, 3 left alone"));
+    assert!(disk.undo().starts_with("3 chunks restored, 3 left alone"));
     let mut expected = before;
     expected[2 * CHUNK..3 * CHUNK].copy_from_slice(&written[2 * CHUNK..3 * CHUNK]);
     assert_eq!(disk.read("data/one"), expected);

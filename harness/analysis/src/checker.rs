@@ -39,7 +39,7 @@ const FINAL_READS: &str = "RUN_FINAL_READS";
 /// The calls of a file with any functions, which only the user's checker judges.
 pub static ANY_CALLS: DynWorkload = DynWorkload {
     option: "--checker",
-    about: "your own checker judges the calls",
+    about: "your own checker judges the operations",
     expects: || vec![own::PROPERTY],
     ..models::model("calls", |from, how| {
         typed::unjudged::<history::ops::Anything>(from, how, workloads::reading::anything)

@@ -113,7 +113,7 @@ impl Tally {
         );
         for (n, what) in [
             (self.failed, "failed"),
-            (self.excused, "excused"),
+            (self.excused, "failed as expected"),
             (self.undecided, "without a verdict"),
         ] {
             words.extend((n > 0).then(|| format!("; {} {what}", grouped(n))));

@@ -411,7 +411,7 @@ impl Judge<'_> {
         } = self.circumstances;
         let ok = summary.stats().counts.ok;
         let state = if ok > 0 { State::Done } else { State::Missed };
-        let why = format!("{ok} calls succeeded");
+        let why = format!("{ok} operations succeeded");
         account.report(Sort::Workload, &meta.workload, state, why);
         close_checks(&mut account, checks, health, logs.len());
         let check = account.check();

@@ -479,7 +479,7 @@ pub fn recognize(path: &Path) -> Result<(&'static DynWorkload, String), Failure>
     }
     match fitting[..] {
         [] if shape.asks_nothing() => Err(Failure::usage(format!(
-            "{at}: the file contains no client calls"
+            "{at}: the file contains no client operations"
         ))),
         [one] => Ok((
             one,

@@ -68,7 +68,7 @@ pub(crate) const fn model(
         option: "--model",
         name,
         also: &[],
-        about: "each call takes effect at one moment",
+        about: "each operation takes effect at one moment",
         expects: || vec!["linearizable"],
         workload: None,
         model: None,

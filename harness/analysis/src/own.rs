@@ -120,7 +120,7 @@ impl Checker<Anything> for ByProgram {
     }
 
     fn decides(&self) -> String {
-        "every call appears to take effect at a single moment between its start and its answer, as your model says".to_owned()
+        "every operation appears to take effect at a single moment between its start and its answer, as your model says".to_owned()
     }
 
     fn limits(&self) -> &'static str {

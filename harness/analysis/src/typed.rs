@@ -92,7 +92,7 @@ pub(crate) fn typed<W: Workload>(from: From<'_>, how: &Reading) -> Opening {
 }
 
 /// Reads a file as the history of a workload that the user named as a model. The verdict is then the model's alone, even if some
-/// kind of call never succeeded.
+/// kind of operation never succeeded.
 pub(crate) fn as_model<W: Workload>(from: From<'_>, how: &Reading) -> Opening {
     of_workload::<W>(from, how, true)
 }

@@ -239,7 +239,7 @@ impl Need {
             (Kind::Pause, _) => "a pause".to_owned(),
             (Kind::WrongClock, _) => "a wrong clock".to_owned(),
             (Kind::Membership, _) => "a change of members".to_owned(),
-            (Kind::MoveLeader, _) => "a handover of the lead".to_owned(),
+            (Kind::MoveLeader, _) => "a handover of the leadership".to_owned(),
             (Kind::Upgrade, _) => "an upgrade".to_owned(),
             (Kind::Partition, "late") => "late messages".to_owned(),
             (Kind::Partition, "strand") => "a silent connection".to_owned(),
@@ -248,7 +248,7 @@ impl Need {
             (Kind::Partition, _) => "a partition".to_owned(),
             (Kind::Disk, SLOW) => "a slow disk".to_owned(),
             (other, "") => format!("the fault {other}"),
-            (Kind::Maintenance, chore) => format!("the chore {chore}"),
+            (Kind::Maintenance, chore) => format!("the admin operation {chore}"),
             (_, operation) => format!("a failed {operation} of the disk"),
         };
         let taken = |moment: &String| match moment.strip_prefix("write ").map(brief) {

@@ -150,7 +150,7 @@ fn a_bug_without_faults_is_named_by_its_settings() {
     seen.diagnosis.settings = vec!["locking=share".into(), "plan=index".into()];
     assert_eq!(
         seen.sentence(),
-        "No order of the calls explains their answers without any fault, with locking=share and plan=index."
+        "No order of the operations explains their answers without any fault, with locking=share and plan=index."
     );
 }
 

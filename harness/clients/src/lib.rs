@@ -445,7 +445,7 @@ impl<'a> Preparation<'a> {
             while !control::interrupt::is_due() {
                 tokio::time::sleep(AGAIN).await;
             }
-            Failure::infrastructure("stopped before the first call to the target")
+            Failure::infrastructure("stopped before the first operation to the target")
         };
         let prepared = runtime.block_on(async {
             tokio::select! {

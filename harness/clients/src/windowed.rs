@@ -96,7 +96,7 @@ fn sift<O: Codec>(
             .gave_up()
             .filter(|_| events < MANY && events + batch.len() >= MANY)
         {
-            ui.warn(&format!("this run cannot be checked in stretches, because {why}; all its calls must fit into memory"));
+            ui.warn(&format!("this run cannot be checked in windows, because {why}; all its operations must fit into memory"));
         }
         events += batch.len();
         // The check reads the journal itself if it gets no sieve, and then reports what is wrong with the record.

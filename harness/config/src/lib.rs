@@ -233,7 +233,7 @@ pub struct ClusterConfig {
     /// In a lab, the services of that file that clients call, each as NAME or NAME:PORT; by default, schism chooses them.
     #[serde(deserialize_with = "listed::listed")]
     pub members: Vec<String>,
-    /// Further services of it that faults strike, besides those that schism finds.
+    /// Further services of it that faults hit, besides those that schism finds.
     #[serde(deserialize_with = "listed::listed")]
     pub companions: Vec<String>,
     /// Map from a role, a group or a node to its places: hosts of `cluster.nodes`, containers, or services of the Compose file.
@@ -331,7 +331,7 @@ pub struct RunConfig {
     pub rate: Rate,
     /// The share of reads.
     pub reads: workloads::Reads,
-    /// How long a call may take before its outcome counts as unknown.
+    /// How long an operation may take before its outcome counts as unknown.
     pub op_timeout: Time,
     /// The shorter time after which every other client gives up a call, or zero.
     pub impatient: Time,

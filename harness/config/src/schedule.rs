@@ -200,7 +200,7 @@ impl Config {
         if workload == command::NAME && !matches!(self.schedule, Schedule::Live(_)) {
             return bad(
                 "schedule",
-                "stories, crash states and sweeps make single calls, which the workload command cannot; in a story, it can run beside \
+                "scenarios, crash states and sweeps send single operations, which the workload command cannot; in a scenario, it can run beside \
                  another, as in register+command",
             );
         }
@@ -222,7 +222,7 @@ impl Config {
             {
                 bad(
                     "faults",
-                    "the schedule `crashes` takes kill, lose-unsynced or both, and does all chores by itself",
+                    "the schedule `crashes` takes kill, lose-unsynced or both, and does all admin operations by itself",
                 )
             }
             Schedule::Crashes(_) if !matches!(lab, Some(LabChoice::Nodes(_))) => bad(
@@ -236,19 +236,19 @@ impl Config {
             Schedule::Story(story) if story.takes_any_fault() => None,
             Schedule::Story(story) if story.has_episodes() => {
                 let why = format!(
-                    "without the tactic `random`, episodes take only {}",
+                    "without the fault pattern `random`, rounds take only {}",
                     EPISODE_KINDS.map(Kind::word).join(", ")
                 );
                 bad("faults", &why).filter(|_| !has_only(&EPISODE_KINDS))
             }
             Schedule::Story(_) if !has_only(&KINDS) => bad(
                 "faults",
-                &format!("a story takes only {}", KINDS.map(Kind::word).join(", ")),
+                &format!("a scenario takes only {}", KINDS.map(Kind::word).join(", ")),
             ),
             Schedule::Story(_) if !can_be_read(workload) => bad(
                 "workload",
                 &format!(
-                    "a story reads all data after each step, which {workload} cannot; use register, set-full or list-append"
+                    "a scenario reads all data after each step, which {workload} cannot; use register, set-full or list-append"
                 ),
             ),
             Schedule::Crashes(_) | Schedule::Story(_) => None,

@@ -101,7 +101,7 @@ pub enum Excused {
     Divergence,
 }
 
-/// An entry of `excuses`: a failure that the system's makers document as intended, such as a server that ends when it loses its
+/// An entry of `excuses`: a failure that the system's maintainers document as intended, such as a server that ends when it loses its
 /// session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Documented, DocumentedFields)]
 #[serde(deny_unknown_fields)]

@@ -125,7 +125,7 @@ impl<O: Operation, G: Generator<O>> Scheduler<O, G> {
     ) -> Event<O> {
         assert!(
             self.cx.workers.contains(worker) && !self.cx.free.contains(worker),
-            "worker {worker} has no call to complete"
+            "worker {worker} has no operation to complete"
         );
         self.cx.now = self.cx.now.max(now);
         self.cx.free.insert(worker);

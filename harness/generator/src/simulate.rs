@@ -105,7 +105,7 @@ pub fn simulate<O: Operation>(
             stuck += 1;
             assert!(
                 stuck < STUCK,
-                "the generator waits at {now}, and no call is open"
+                "the generator waits at {now}, and no operation is open"
             );
         }
     }

@@ -288,7 +288,7 @@ mod tests {
             ),
             (
                 "p0: |-read x info-| |-read x-|",
-                "event 2: process 0 makes a call after the outcome of its last one was lost (info ends a process)",
+                "event 2: process 0 invokes an operation after the outcome of its last one was lost (info ends a process)",
             ),
         ] {
             let error = parse::<Register>(drawing).expect_err(drawing);

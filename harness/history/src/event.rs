@@ -57,7 +57,7 @@ pub struct Event<O: Operation> {
 pub enum Moment<O: Operation> {
     /// The call was made.
     Invoke(O::Call),
-    /// The call ended.
+    /// The operation ended.
     Complete(Outcome<O::Return>),
 }
 

@@ -42,7 +42,7 @@ pub struct Span<O: Operation> {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Malformed {
     /// A call ends, but its process has no open call.
-    #[error("event {at}: process {process} completes a call that it never made", at = .index.0, process = .process.0)]
+    #[error("event {at}: process {process} completes an operation that it never invoked", at = .index.0, process = .process.0)]
     Orphan {
         /// The position of the event.
         index: Index,
@@ -50,7 +50,7 @@ pub enum Malformed {
         process: Process,
     },
     /// A process makes a call while another of its calls is open.
-    #[error("event {at}: process {process} makes a call while its call at event {open} is open", at = .index.0, process = .process.0, open = .open.0)]
+    #[error("event {at}: process {process} invokes an operation while its operation at event {open} is open", at = .index.0, process = .process.0, open = .open.0)]
     Overlap {
         /// The position of the event.
         index: Index,
@@ -60,7 +60,7 @@ pub enum Malformed {
         open: Index,
     },
     /// A process makes another call after a call with an unknown outcome (`info`). Such an outcome must be the process's last.
-    #[error("event {at}: process {process} makes a call after the outcome of its last one was lost (info ends a process)", at = .index.0, process = .process.0)]
+    #[error("event {at}: process {process} invokes an operation after the outcome of its last one was lost (info ends a process)", at = .index.0, process = .process.0)]
     Revenant {
         /// The position of the event.
         index: Index,

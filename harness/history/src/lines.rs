@@ -60,6 +60,6 @@ impl<O: Codec, W: Write> Lines<O, W> {
 }
 
 fn orphan(Process(number): Process) -> io::Error {
-    let message = format!("process {number} completes a call that it never made");
+    let message = format!("process {number} completes an operation that it never invoked");
     io::Error::new(io::ErrorKind::InvalidInput, message)
 }

@@ -108,7 +108,7 @@ pub enum Outcome<R> {
     Ok(R),
     /// The call certainly did not take effect, and never will.
     Fail(Reason),
-    /// The call may or may not have taken effect, and may still do so later.
+    /// The operation may or may not have taken effect, and may still do so later.
     Info(Reason),
 }
 

@@ -75,7 +75,7 @@ impl Codec for Register {
         key: Option<Key>,
         value: Option<&RawValue>,
     ) -> Result<RegisterCall, String> {
-        let key = key.ok_or("a register call needs a \"key\"")?;
+        let key = key.ok_or("a register operation needs a \"key\"")?;
         let op = match f {
             "read" => RegisterOp::Read,
             "write" => RegisterOp::Write(parse(f, value)?),
@@ -85,7 +85,7 @@ impl Codec for Register {
             }
             other => {
                 return Err(format!(
-                    "a register has no call {other:?}; it has read, write and cas"
+                    "a register has no operation {other:?}; it has read, write and cas"
                 ));
             }
         };

@@ -47,11 +47,11 @@ pub struct Row<'a> {
 /// An [`Outcome`] without its result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Status<'a> {
-    /// The call took effect.
+    /// The operation took effect.
     Ok,
     /// The call certainly did not take effect.
     Fail(&'a Reason),
-    /// The call may or may not have taken effect.
+    /// The operation may or may not have taken effect.
     Info(&'a Reason),
 }
 

@@ -257,7 +257,7 @@ impl Codec for Txn {
         for (at, ((step, read), asked)) in steps.iter().zip(&call.0).enumerate() {
             if step != asked {
                 return Err(format!(
-                    "step {} of the transaction differs between the call and its completion",
+                    "step {} of the transaction differs between the operation and its completion",
                     at + 1
                 ));
             }
@@ -540,7 +540,7 @@ mod tests {
             ),
             (
                 "[[\"w\",1,2]]",
-                "step 1 of the transaction differs between the call and its completion",
+                "step 1 of the transaction differs between the operation and its completion",
             ),
         ] {
             let error = Txn::decode_return(&asked, Some(&raw(json))).expect_err(json);

@@ -335,7 +335,7 @@ fn ambiguous_or_inconsistent_ops_are_repaired_and_counted() {
     };
     assert_eq!(imported.notes, expected);
     let [read, cas] = imported.history.spans() else {
-        panic!("expected exactly two calls")
+        panic!("expected exactly two operations")
     };
     assert_eq!((read.invoked, read.completed), (Index(5), Some(Index(7))));
     assert!(matches!(&read.outcome, Outcome::Fail(why) if why.class() == "nil-read"));
@@ -351,7 +351,7 @@ fn invalid_register_ops_are_refused_with_line_and_column() {
     for (second, reason) in [
         (
             "{:type :ok, :process 3}",
-            "line 2, column 1: event 1: process 3 completes a call that it never made",
+            "line 2, column 1: event 1: process 3 completes an operation that it never invoked",
         ),
         (
             " {:type :invoke, :process 1, :f :enqueue}",
@@ -363,7 +363,7 @@ fn invalid_register_ops_are_refused_with_line_and_column() {
         ),
         (
             "{:type :invoke, :process 1, :f :write, :value [3 1]}",
-            "line 2, column 1: some calls have a key and others have none",
+            "line 2, column 1: some operations have a key and others have none",
         ),
         (
             "{:type :invoke, :process 5000000000, :f :read}",
@@ -375,7 +375,7 @@ fn invalid_register_ops_are_refused_with_line_and_column() {
         ),
         (
             "{:process 1}",
-            "line 2, column 1: this op has no type; write two ops for each call: one of the type invoke when it begins, and one of the type ok, fail or info when it ends, as in {:process 0, :type :invoke, :f :write, :value 3}",
+            "line 2, column 1: this op has no type; write two ops for each operation: one of the type invoke when it begins, and one of the type ok, fail or info when it ends, as in {:process 0, :type :invoke, :f :write, :value 3}",
         ),
         (
             "7",
@@ -508,7 +508,7 @@ fn transactions_are_read_as_the_journal_reads_them() {
         (
             "[:r 4 [1 2]]",
             "[:r 5 [1 2]]",
-            "line 5, column 9: step 2 of the transaction differs between the call and its completion",
+            "line 5, column 9: step 2 of the transaction differs between the operation and its completion",
         ),
         (
             "[:append 3 1] [:r 4 [1 2]]",

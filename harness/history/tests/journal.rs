@@ -166,11 +166,11 @@ fn bad_lines_are_named_with_their_number_and_what_is_wrong() {
         ),
         (
             r#"{"index":1,"time":1,"process":1,"type":"ok"}"#,
-            "line 2: event 1: process 1 completes a call that it never made",
+            "line 2: event 1: process 1 completes an operation that it never invoked",
         ),
         (
             r#"{"index":1,"time":1,"process":1,"type":"invoke","f":"pop","key":1}"#,
-            "line 2: a register has no call \"pop\"; it has read, write and cas",
+            "line 2: a register has no operation \"pop\"; it has read, write and cas",
         ),
         (
             r#"{"index":1,"time":1,"process":0,"type":"fail","error":7}"#,

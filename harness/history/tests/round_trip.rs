@@ -182,7 +182,7 @@ fn counters_come_back_although_jepsen_repeats_the_argument_of_an_add() {
     let ops = Reader::new(Format::Edn, text.as_bytes());
     let theirs = foreign::history::<Counter>(ops, Keys::InField).unwrap();
     let [one] = theirs.history.spans() else {
-        panic!("expected exactly one call")
+        panic!("expected exactly one operation")
     };
     assert_eq!(one.outcome, Outcome::Ok(CounterReturn::Done));
 }

@@ -36,11 +36,11 @@ pub(super) fn add(covered: &mut Covered, plan: &Plan, outcome: &Outcome) {
         !outcome.story.episodes.is_empty() && (is_judged || outcome.is_interrupted());
     if has_episodes && account.get(Sort::Goal, FAILOVER).is_some() {
         let (state, why) = match (outcome.story.changes, plan.fails_over) {
-            (1.., _) => (State::Done, "seen in episodes"),
+            (1.., _) => (State::Done, "seen in rounds"),
             (0, false) => (State::Untried, "the system has no failover"),
             (0, true) => (
                 State::Missed,
-                "no episode saw one; an adapter needs `primary` to show it, or `failover: false` in its safe setups",
+                "no round saw one; an adapter needs `primary` to show it, or `failover: false` in its safe setups",
             ),
         };
         account.report(Sort::Goal, FAILOVER, state, why);

@@ -156,7 +156,7 @@ pub(super) fn entry(hunt: &Hunt, bug: &Bug, runs: &Path) -> String {
                 codes(hunt, it)
             )
         }));
-        lines.extend(bug.moments.iter().map(|it| format!("    moment  {it}")));
+        lines.extend(bug.moments.iter().map(|it| format!("    trigger {it}")));
         lines.push(format!("    rate    {}", hunt.rate(bug)));
         lines.extend(
             hunt.trials(bug)
@@ -191,7 +191,7 @@ pub fn too_wide(id: &Fingerprint) -> String {
 /// Returns the lines that say what a hunt has covered, what it has not, and how many leads it has.
 pub(super) fn besides(hunt: &Hunt, map: &Map) -> String {
     let mut lines = hunt.coverage(map);
-    for (label, excused) in [("leads", false), ("excused", true)] {
+    for (label, excused) in [("suspicious", false), ("expected", true)] {
         let groups = hunt.leads(excused);
         if let Some(first) = groups.first() {
             let more = match groups.len() - 1 {

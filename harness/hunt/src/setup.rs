@@ -57,7 +57,7 @@ pub struct Setup {
     /// `false` if the system does not promise to survive a kill of all nodes. A hunt then ends no cluster with an audit.
     #[serde(default = "yes")]
     audit: bool,
-    /// Whether one node at a time may lose power in episodes, although `without` names `lose-unsynced`.
+    /// Whether one node at a time may lose power in rounds, although `without` names `lose-unsynced`.
     pub(super) one_power_loss: bool,
     /// `false` if no other node ever takes over from a leader, or if there is none. `hunt --replication` then needs no change of
     /// leader.

@@ -26,12 +26,12 @@ impl SlowTimers {
         let defaults = registry::find(&config.target.adapter).and_then(|it| it.makers_timers());
         let defaults = defaults.filter(|it| is_ours && it.makers.iter().all(is_free));
         let before = match (config.pace(), defaults) {
-            (Some(pace), _) => format!("at pace {pace}"),
+            (Some(pace), _) => format!("at timeout scale 1/{pace}"),
             (None, Some(_)) => "with short timers".to_owned(),
             (None, None) => return Ok(None),
         };
         replay.unset(&["target", "pace"]);
-        let mut after = "at normal pace";
+        let mut after = "with unscaled timeouts";
         if let Some(defaults) = defaults {
             for (name, value) in defaults.makers {
                 replay.set(&format!("target.settings.{name}"), *value)?;
@@ -39,7 +39,7 @@ impl SlowTimers {
             if config.run.settle.0.as_secs() < defaults.recovers_within {
                 replay.set("run.settle", format!("{}s", defaults.recovers_within))?;
             }
-            after = "with the makers' timers";
+            after = "with the upstream timers";
         }
         Ok(Some(Self {
             replay,

@@ -268,7 +268,7 @@ impl Service {
     pub fn unaware(mut self, why: Option<String>) -> Self {
         self.warnings.extend(why.map(|why| Cause {
             code: "settings-unread".to_owned(),
-            text: format!("the servers' settings could not be read, so the promise and the caveats may not fit them: {why}"),
+            text: format!("the servers' settings could not be read, so the consistency model and the documented behaviour may not fit them: {why}"),
             remedy: "let this user read the settings, or compare a finding with them yourself".to_owned(), }));
         self
     }

@@ -263,7 +263,7 @@ impl NemesisRecord<'_> {
         if aim.is_some() && matches!(schedule, Schedule::Story(_)) {
             return (
                 State::Missed,
-                "a drawn story chooses its own nodes".to_owned(),
+                "a drawn scenario chooses its own nodes".to_owned(),
             );
         }
         self.of_drawn(schedule, |it| {
@@ -322,7 +322,7 @@ fn why_no_effect(fault: &FaultSpan) -> String {
     let error = fault.errors.first().and_then(|it| it.lines().next());
     let error = reports::escape::inert(error.unwrap_or("no probe looked"), 300);
     match (fault.injected, fault.skipped) {
-        _ if fault.was_not_reached() => "its moment was not reached".to_owned(),
+        _ if fault.was_not_reached() => "its trigger point was not reached".to_owned(),
         (Some(_), _) => format!("it was not verified: {error}"),
         (None, Some(_)) => format!("it was skipped: {error}"),
         (None, None) => format!("it could not be injected: {error}"),

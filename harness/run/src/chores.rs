@@ -39,8 +39,8 @@ pub(super) fn refuse_for(
     let lacks_undo = |it: &Maintenance| it.lasts(cluster.nodes(), system) == Some(false);
     let refusal = |path: &str, chores: &[String]| {
         let which = match chores {
-            [one] => format!("the chore {one} has no `undo`"),
-            _ => "none of these chores has an `undo`".to_owned(),
+            [one] => format!("the admin operation {one} has no `undo`"),
+            _ => "none of these admin operations has an `undo`".to_owned(),
         };
         let why = format!(
             "{which}, so nothing would end after `for`; leave `for` out, or make it a fault of your own with `undo` in the adapter"

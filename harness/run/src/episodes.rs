@@ -158,9 +158,9 @@ impl<'a> StepCalls<'a> for StoryRun<'a> {
                     .request(StepRequest::Calls(count), &self.callable(nodes), settle)
                     .writes;
                 if count > 0 && step_record.calls.is_empty() {
-                    self.interpreter.progress().miss("no call was made");
+                    self.interpreter.progress().miss("no operation was sent");
                 } else if step_record.calls.len() < count as usize {
-                    let why = format!("it ended after {} calls", step_record.calls.len());
+                    let why = format!("it ended after {} operations", step_record.calls.len());
                     self.interpreter.progress().spare(why);
                 }
             }

@@ -57,7 +57,7 @@ pub(super) async fn monitor(
         format!("{class} × {}{example}", error.count)
     });
     ui.warn(&format!(
-        "no call succeeded in the first {enough:?}, so the run stops now: {}",
+        "no operation succeeded in the first {enough:?}, so the run stops now: {}",
         errors.collect::<Vec<_>>().join(", ")
     ));
     stop.stop();

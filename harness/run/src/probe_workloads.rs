@@ -230,7 +230,7 @@ fn judge(seen: &Snapshot) -> (State, String) {
             State::Untried,
             format!("no {call} succeeded; the server said: {}", error.example),
         ),
-        None if seen.outcomes.ok == 0 => (State::Missed, "no call succeeded".to_owned()),
+        None if seen.outcomes.ok == 0 => (State::Missed, "no operation succeeded".to_owned()),
         None => (State::Done, "served".to_owned()),
     }
 }

@@ -23,12 +23,12 @@ pub(super) fn misspelt(service: &kit::Service) -> Result<(), Failure> {
     kinds
         .filter(|kind| *kind != "*" && *kind != Excuse::ANY_NODE)
         .try_for_each(|kind| kind.parse::<Kind>().map(drop))
-        .map_err(|e| Failure::usage(format!("an excuse of {}: {e}", system.name())))?;
+        .map_err(|e| Failure::usage(format!("an expected failure of {}: {e}", system.name())))?;
     let kinds = service.explanations().iter().flat_map(kit::Caveat::kinds);
     kinds
         .filter(|kind| !kind.ends_with('*'))
         .try_for_each(|kind| kind.parse::<Kind>().map(drop))
-        .map_err(|e| Failure::usage(format!("a caveat of {}: {e}", system.name())))
+        .map_err(|e| Failure::usage(format!("documented behaviour of {}: {e}", system.name())))
 }
 
 /// Returns which faults this target supports on this cluster, and which it does not. To find out, the function may

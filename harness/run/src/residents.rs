@@ -33,7 +33,7 @@ fn settle(cluster: &Cluster, config: &Config) -> Result<Cluster, Failure> {
             Ok(resident) => Ok(Arc::new(resident) as Arc<dyn control::Remote>),
             Err(e) => Err(control::Error::Io {
                 node: node.name.clone(),
-                what: "starting the resident".to_owned(),
+                what: "starting the agent".to_owned(),
                 reason: e.to_string(),
             }),
         }

@@ -234,7 +234,7 @@ fn start(
 ) -> Result<AnalyzedRun, Failure> {
     let (cluster, system) = (&ready.cluster, ready.service.system());
     let signals = Signals::watch()?;
-    let patient = || match signals.failure("stopped before the first call to the target") {
+    let patient = || match signals.failure("stopped before the first operation to the target") {
         Some(failure) => Err(failure),
         None => Ok(()),
     };

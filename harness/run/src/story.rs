@@ -103,7 +103,7 @@ fn tell(
         }
         monitor
             .ui
-            .note("the story ends here, because the cluster is not well");
+            .note("the scenario ends here, because the cluster is not well");
     }
     if goes_on
         && !is_over()
@@ -131,9 +131,9 @@ fn tell(
         story_run.interpreter.failover().as_millis(),
     );
     monitor.ui.note(&match is_quiet {
-        true => format!("story: {steps} steps; {} lists them", StepRecord::FILE),
+        true => format!("scenario: {steps} steps; {} lists them", StepRecord::FILE),
         false => format!(
-            "story: {tally} in {time:.0} s; T was {failover} ms; {} lists the steps",
+            "scenario: {tally} in {time:.0} s; T was {failover} ms; {} lists the steps",
             StepRecord::FILE
         ),
     });
@@ -165,7 +165,7 @@ fn take_steps(
         }
         let Ok(mut acted) = calls.interpreter().take(step).inspect_err(|why| {
             progress.miss(why);
-            ui.warn(&format!("the story ends here, because {why}"))
+            ui.warn(&format!("the scenario ends here, because {why}"))
         }) else {
             break;
         };

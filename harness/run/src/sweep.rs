@@ -120,7 +120,7 @@ pub(super) fn run(
         ui.note(&format!(
             "{options}: {} in {}",
             report.conclusion.word(),
-            count(calls, "call", "calls")
+            count(calls, "operation", "operations")
         ));
         let is_fine =
             concluded.broken.is_empty() && concluded.failure.is_none() && !report.meta.interrupted;

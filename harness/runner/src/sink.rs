@@ -97,7 +97,7 @@ impl Notice {
         match self {
             Self::Log(text) => text.clone(),
             Self::Stall { silent, waiting } => {
-                let mut text = format!("no call has ended for {:.0} s", silent.as_secs_f64());
+                let mut text = format!("no operation has ended for {:.0} s", silent.as_secs_f64());
                 for (i, (node, calls)) in waiting.iter().enumerate() {
                     let lead = if i == 0 { "; waiting for" } else { "," };
                     // Writing to a string cannot fail.
@@ -118,7 +118,7 @@ impl Notice {
                 format!("no connection to {}: {reason}", nodes.name(*node))
             }
             Self::Abandoned { node, process } => format!(
-                "the client of process {} at {} is blocking its thread: the call was abandoned",
+                "the client of process {} at {} is blocking its thread: the operation was abandoned",
                 process.0,
                 nodes.name(*node)
             ),

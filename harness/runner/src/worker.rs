@@ -63,7 +63,7 @@ pub(crate) struct Job<O: Operation> {
     pub(crate) stop: StopToken,
 }
 
-/// A call that ended.
+/// An operation that ended.
 pub(crate) struct Done<O: Operation> {
     pub(crate) worker: usize,
     pub(crate) process: Process,
@@ -223,7 +223,8 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
         };
         let (limit, began) = (*deadline, Instant::now());
         let chosen = timeout(limit, caught(choice)).await;
-        *call = chosen.map_err(|_| format!("the client chose no call within {limit:?}"))???;
+        *call =
+            chosen.map_err(|_| format!("the client chose no operation within {limit:?}"))???;
         *deadline = limit.saturating_sub(began.elapsed());
         Ok(())
     }

@@ -336,7 +336,7 @@ impl Workload for Consumers {
             }
         }
         let note =
-            "the other calls about the same messages are included, and some of the last fetches";
+            "the other operations about the same messages are included, and some of the last fetches";
         (
             History::of_spans(whole.nodes().clone(), kept),
             Some(note.to_owned()),

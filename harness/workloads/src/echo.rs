@@ -19,8 +19,8 @@ impl Workload for Echoes {
     type Settings = ();
 
     const NAME: &'static str = "echo";
-    const ABOUT: &'static str = "every answer repeats the text of its call";
-    const ASKS: &'static str = "Does everybody get the answer to their own call?";
+    const ABOUT: &'static str = "every answer repeats the text of its operation";
+    const ASKS: &'static str = "Does everybody get the answer to their own operation?";
     const HARM: &'static str = "A user sees what was meant for another user.";
     const FUNCTIONS: &'static [&'static str] = &["echo"];
     const ANY_CLIENT: bool = true;

@@ -382,6 +382,10 @@ mod tests {
             until::<Register>(Duration::ZERO, || reads(3), empty),
             countdown,
         );
-        assert_eq!(seen(&events).2, 7 + 2 * 3, "each client makes each call");
+        assert_eq!(
+            seen(&events).2,
+            7 + 2 * 3,
+            "each client makes each operation"
+        );
     }
 }

@@ -81,7 +81,7 @@ impl Workload for Own {
     type Settings = OwnSettings;
 
     const NAME: &'static str = "own";
-    const ABOUT: &'static str = "your own calls, judged by your own model or checker";
+    const ABOUT: &'static str = "your own operations, judged by your own model or checker";
     const ASKS: &'static str = "Do my own operations do what I say they do?";
     const HARM: &'static str = "A rule that your application relies on is broken.";
     const FUNCTIONS: &'static [&'static str] = &[];

@@ -464,7 +464,7 @@ pub fn anything_with_times<O: Codec>(
 ) -> Result<(Imported<O>, Vec<Note>), Error> {
     if text.ops.clock().earliest.is_none() {
         return Err(Error::Asked(format!(
-            "{}: the model needs the times of the calls, but the file has none",
+            "{}: the model needs the times of the operations, but the file has none",
             text.path.display()
         )));
     }
@@ -692,7 +692,7 @@ fn keys(text: &Text<'_>, how: &Reading) -> Result<(Keys, Vec<Note>), Error> {
         }
         (None, Keyed::No) => Ok((Keys::InField, Vec::new())),
         (None, Keyed::Contradictory) => Err(Error::Asked(format!(
-            "{}: the values of calls look like pairs of a key and a value, but those of answers do not; say whether they are pairs: --keys pairs or --keys none",
+            "{}: the values of operations look like pairs of a key and a value, but those of answers do not; say whether they are pairs: --keys pairs or --keys none",
             text.path.display()
         ))),
     }
@@ -715,7 +715,7 @@ false,            "processes have names; findings number them from 1000000, and 
         ),
         (
             notes.resumed,
-false,            "calls were made by a process whose previous call had an unknown outcome; they count as calls of a new process",
+false,            "operations were invoked by a process whose previous operation had an unknown outcome; they count as operations of a new process",
         ),
     ]
     .into_iter()

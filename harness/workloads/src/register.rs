@@ -89,7 +89,7 @@ impl Workload for Registers {
     const NAME: &'static str = "register";
     const ALSO: &'static [&'static str] = &["cas-register", "lin-kv"];
     const ABOUT: &'static str =
-        "registers with read, write and cas: each call takes effect at one moment";
+        "registers with read, write and cas: each operation takes effect at one moment";
     const ASKS: &'static str = "Do I always read what was written last, whichever node I ask?";
     const HARM: &'static str =
         "Somebody sees an old value after a newer one was confirmed, or a confirmed write is gone.";
@@ -208,7 +208,7 @@ impl Workload for Registers {
         });
         let alone = History::new(part.nodes().clone(), events);
         let alone = alone.expect("turning a cas into a write keeps the events in a valid order");
-        let why = "a cas is shown as a write if the proof does not need the call that wrote its expected value";
+        let why = "a cas is shown as a write if the proof does not need the operation that wrote its expected value";
         (alone, Some(why.to_owned()))
     }
 

@@ -63,7 +63,7 @@ impl Settings for RevisionSettings {
         ("keys", "keys"),
         (
             "without",
-            "calls to leave out: commit-if, compact, grant, follow",
+            "operations to leave out: commit-if, compact, grant, follow",
         ),
     ];
 
@@ -297,7 +297,7 @@ impl Workload for Revisions {
     const NAME: &'static str = "revisions";
     const ABOUT: &'static str = "ranges, deletes, transactions, compactions, leases and watches agree with one order of revisions";
     const ASKS: &'static str =
-        "Does each revision mean one state, whichever call looks at it and whenever?";
+        "Does each revision mean one state, whichever operation looks at it and whenever?";
     const HARM: &'static str =
         "A controller misses a deletion, or acts on a state that never existed.";
     const FUNCTIONS: &'static [&'static str] = &Mvcc::FUNCTIONS;
@@ -426,7 +426,7 @@ impl Workload for Revisions {
             (is_put(span) || grants || removes && !is_over && Some(span.invoked) <= last)
                 .then(|| span.call.clone())
         };
-        let note = "the calls that explain the other entries are included, without their outcomes";
+        let note = "the operations that explain the other entries are included, without their outcomes";
         (
             excerpt::with_unknown(whole, &part, wanted),
             Some(note.to_owned()),

@@ -364,7 +364,7 @@ impl Shape {
             quoted.join(", ")
         };
         if self.functions.is_empty() {
-            return "no client calls".to_owned();
+            return "no client operations".to_owned();
         }
         let mut why = format!("the functions {}", list(&self.functions));
         if !self.steps.is_empty() {

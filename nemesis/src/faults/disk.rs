@@ -87,7 +87,7 @@ impl Fault for Disk {
         if self.how.iter().any(is_single) && (!self.path.is_empty() || self.probability.is_some()) {
             case.refuse(
                 "`path` and `probability` do not apply to `one-error` and `stall`",
-                "choose the operation with a moment in a script: `on: { file: \"*.log\", op: sync }`",
+                "choose the operation with a trigger point in a script: `on: { file: \"*.log\", op: sync }`",
             );
         }
         if self.probability.is_some_and(|p| !(p > 0.0 && p <= 1.0)) {

@@ -12,7 +12,7 @@ use super::{
 use crate::{CLIENTS, Plan, Skip, View, net::Layer};
 
 const ALONG: &str = "nodes that share a host share its links";
-const WITHIN: &str = "these nodes share a host, within which no link can be struck";
+const WITHIN: &str = "these nodes share a host, within which no link can be hit";
 
 /// Returns the first node on the host of this one, if that is another. Only the nodes of roles can share a host.
 pub(crate) fn first_on_host<'a>(cluster: &'a Cluster, node: &Node) -> Option<&'a Node> {

@@ -65,10 +65,10 @@ pub struct Maintenance {
 impl Fault for Maintenance {
     fn about(&self) -> About {
         About {
-            does: "does what operators do from time to time: compacts history, defragments a database. An adapter's chore with `undo` is a fault of your own",
+            does: "does what operators do from time to time: compacts history, defragments a database. An adapter's admin operation with `undo` is a fault of your own",
             needs: "root, a target that supports maintenance tasks, and that target's tools on the nodes",
             verified: "a value that the node reports, or its data on disk, has changed",
-            healed: "by the chore's `undo`, after which its `look` must be as before; other chores have nothing to undo",
+            healed: "by the admin operation's `undo`, after which its `look` must be as before; other admin operations have nothing to undo",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
@@ -96,7 +96,7 @@ impl Fault for Maintenance {
             known.sort();
             known.dedup();
             case.refuse(
-                format!("{} has no chore {chore:?}", case.system.name()),
+                format!("{} has no admin operation {chore:?}", case.system.name()),
                 format!("use {}", known.join(" or ")),
             );
         }
@@ -156,7 +156,7 @@ impl Maintenance {
             chores.retain(|chore| !must_go || !ways(&chore.name).is_empty());
             let chore = chores
                 .choose(&mut rng)
-                .ok_or_else(|| Skip(format!("there is no such chore on {node}")))?;
+                .ok_or_else(|| Skip(format!("there is no such admin operation on {node}")))?;
             let ways = ways(&chore.name);
             let way = ways.choose(&mut rng);
             let chore = way.map_or(chore, |it| &it.1);

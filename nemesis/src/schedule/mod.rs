@@ -243,7 +243,7 @@ impl Schedule {
                 track.state = TrackState::Over;
                 return;
             }
-            Outcome::Ok(NemesisResult::Ops(ops)) => Some(format!("{ops} calls")),
+            Outcome::Ok(NemesisResult::Ops(ops)) => Some(format!("{ops} operations")),
             _ => None,
         };
         track.state = match happened {

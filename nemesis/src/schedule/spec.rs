@@ -232,7 +232,7 @@ impl ScheduleSpec {
             }
             Arrangement::Sequence { .. } => self.program(faults, run, 0).map(drop),
             Arrangement::Search(_) if !self.quiet.is_none() => Err(BadSchedule::Search(
-                "it waits for the system after each episode, and cannot be combined with `quiet`"
+                "it waits for the system after each round, and cannot be combined with `quiet`"
                     .to_owned(),
             )),
             Arrangement::Search(search) => search.check().map_err(BadSchedule::Search),

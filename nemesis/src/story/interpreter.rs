@@ -715,7 +715,7 @@ impl StoryInterpreter<'_> {
                 }
                 if left > 0 {
                     self.progress()
-                        .miss(format!("{left} of the pieces were never sent"));
+                        .miss(format!("{left} of the TCP segments were never sent"));
                 }
             }
             Verb::Trickle(lasting) => {

@@ -184,7 +184,7 @@ impl Story {
     /// Says how the story is told, and why if it does not say so itself.
     pub fn manner(&self) -> String {
         let how = match self.has_episodes() {
-            true => "in episodes: nothing settles or reads between its steps",
+            true => "in rounds: nothing settles or reads between its steps",
             false => "quiet: after each step, the nodes settle and are read",
         };
         let why = match self {
@@ -198,7 +198,7 @@ impl Story {
             };
             format!(". Step {number} `{step}` makes it so{other}")
         });
-        format!("the story is {how}{}", why.unwrap_or_default())
+        format!("the scenario is {how}{}", why.unwrap_or_default())
     }
 
     /// Returns whether the story closes links in ways for which a [`Switch`](crate::Switch) is better than packet filters.
@@ -318,12 +318,12 @@ impl<'de> Deserialize<'de> for Story {
                         match steps.iter().find(|it| it.needs_episodes()) {
                             None => Ok(Story::Quiet(steps)),
                             Some(step) => Err(de::Error::custom(format!(
-                                "the step `{step}` needs calls that stay open, so its story cannot be quiet"
+                                "the step `{step}` needs operations that stay open, so its scenario cannot be quiet"
                             ))),
                         }
                     }
                     _ => Err(de::Error::custom(
-                        "`quiet` and `episodes` list the steps of a story, and take no other key beside them",
+                        "`quiet` and `episodes` list the steps of a scenario, and take no other key beside them",
                     )),
                 }
             }

@@ -45,7 +45,7 @@ impl Quiet {
             return Ok(Self::default());
         };
         let memory = walk.memory.as_deref().map(Coverage::read).transpose();
-        let memory = memory.map_err(|e| format!("cannot read the story's `memory`: {e}"))?;
+        let memory = memory.map_err(|e| format!("cannot read the scenario's `memory`: {e}"))?;
         let chores = super::chores(injector, faults);
         let memory = memory.unwrap_or_default().sequences;
         Ok(Self {
@@ -217,10 +217,10 @@ impl StoryInterpreter<'_> {
         match role {
             Some(Role::Leader) if !leaders.contains(node) => self
                 .progress()
-                .miss(format!("it struck {node}, which was not known to lead")),
+                .miss(format!("it hit {node}, which was not known to lead")),
             Some(Role::Follower) if leaders == [node.as_str()] => self
                 .progress()
-                .miss(format!("it struck {node}, which was the leader")),
+                .miss(format!("it hit {node}, which was the leader")),
             _ => {}
         }
     }

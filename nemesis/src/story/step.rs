@@ -531,7 +531,10 @@ fn verb<'a>(words: &mut impl Iterator<Item = &'a str>) -> Result<Verb, String> {
         "sent" => Verb::Sent(count?),
         "wait" => Verb::Wait(time?),
         "trickle" => Verb::Trickle(time?),
-        "chore" => Verb::Chore(word.ok_or("needs the name of a chore")?.to_owned()),
+        "chore" => Verb::Chore(
+            word.ok_or("needs the name of an admin operation")?
+                .to_owned(),
+        ),
         "episode" => Verb::Episode(word.ok_or("needs a name")?.to_owned()),
         "clock" => Verb::Clock(clock.ok_or("needs back, ahead, drift or strobe")?.0),
         _ => {
@@ -641,7 +644,9 @@ impl Step {
             step.lasting = Some(time.ok_or("needs a time after \"for\", such as 50ms or 0.5T")?);
         }
         if has_moment && step.lasting.is_some() {
-            return Err("waits for a moment, and so must be ended by a later step".to_owned());
+            return Err(
+                "waits for a trigger point, and so must be ended by a later step".to_owned(),
+            );
         }
         let is_fault = step.verb.kind().is_some();
         let is_unnamed = step.role.is_none() && step.node.is_none();
@@ -656,7 +661,7 @@ impl Step {
                 Err("needs a node: leader, follower, or a name such as n1".to_owned())
             }
             None if is_there && step.moment.iter().any(|it| it.anyway) => {
-                Err("needs a node for the case that its moment does not come".to_owned())
+                Err("needs a node for the case that its trigger point does not come".to_owned())
             }
             None => Ok(step),
         }

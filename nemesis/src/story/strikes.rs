@@ -283,7 +283,7 @@ impl StoryInterpreter<'_> {
                     })
             );
             if is_cut_short && has_struck.is_some_and(|it| it.load(Ordering::Relaxed)) {
-                progress.waive(current, "the next step has struck in the middle of it");
+                progress.waive(current, "the next step has hit in the middle of it");
             }
             !matches!(outcome, Outcome::Fail(_))
         };

@@ -224,7 +224,7 @@ impl EpisodeGenerator {
                 wants.iter().find_map(lacks),
                 options.tactics.contains(&tactic),
             ) {
-                (Some(what), true) => return Err(format!("the tactic {name} needs {what}")),
+                (Some(what), true) => return Err(format!("the fault pattern {name} needs {what}")),
                 (None, is_named) if is_named || options.tactics.contains(&Tactic::All) => {
                     all.round.push(row)
                 }

@@ -31,7 +31,7 @@ fn a_step_reads_back_the_same_and_a_wrong_one_says_what_it_lacks() {
         ("clock n1", "needs back"),
         ("stop", "needs a node"),
         ("stop n1 n2", "no place"),
-        ("chore", "name of a chore"),
+        ("chore", "name of an admin operation"),
     ] {
         assert!(text.parse::<Step>().unwrap_err().contains(said), "{text}");
     }
@@ -81,7 +81,7 @@ fn every_fault_is_a_step_and_a_moment_reads_back() {
         ("inject kill for ever", "needs a time"),
         ("inject kill for 1s on sync wal", "a later step"),
         ("kill n1 for 1s", "no place"),
-        ("kill n1 on", "needs a moment"),
+        ("kill n1 on", "needs a trigger point"),
         ("kill n1 on sync", "needs a file"),
         ("kill n1 on log two words", "double quotes"),
         ("kill n1 on log \"open", "open quote"),

@@ -179,7 +179,8 @@ impl StoryInterpreter<'_> {
             waiting => waiting,
         };
         let Some(mut waiting) = waiting else {
-            self.progress().miss("it could not wait for its moment");
+            self.progress()
+                .miss("it could not wait for its trigger point");
             return Ok(None);
         };
         self.network.filter()?;
@@ -203,9 +204,10 @@ impl StoryInterpreter<'_> {
         if triggered_at.is_none() {
             self.injector.disarm(waiting.trap);
             (self.drawn.iter_mut()).for_each(|it| it.unreached.push(waiting.trap));
-            let why = format!("its moment did not come within {within}");
+            let why = format!("its trigger point did not come within {within}");
             if (self.is_over)() {
-                self.progress().miss("the run ended before its moment");
+                self.progress()
+                    .miss("the run ended before its trigger point");
                 return Ok(None);
             } else if !waiting.cue.anyway {
                 self.progress().miss(why);

@@ -14,7 +14,7 @@ pub(super) fn read(text: &str) -> Result<Cue, String> {
     let op = serde_json::from_value(first.into()).ok();
     if op.is_none() && first != CHANGE && first != LOG {
         return Err(
-            "needs a moment after `on`: log, change, create, first-write, write, sync, rename, remove or truncate".to_owned(),
+            "needs a trigger point after `on`: log, change, create, first-write, write, sync, rename, remove or truncate".to_owned(),
         );
     }
     let (cluster_and_system, rest) = match rest.starts_with('"') {
@@ -59,7 +59,7 @@ pub(super) fn read(text: &str) -> Result<Cue, String> {
             "anyway" => cue.anyway = true,
             _ => {
                 return Err(format!(
-                    "has no place for {key:?}; a moment takes at, number, within and anyway, and that of a file also while and alone. \
+                    "has no place for {key:?}; a trigger point takes at, number, within and anyway, and that of a file also while and alone. \
                      Put a text with spaces in double quotes"
                 ));
             }

@@ -148,7 +148,7 @@ impl Page<'_> {
         let proof = row.map(|it| &it.shortest).and_then(|it| {
             let label = format!(
                 "shortest proof, {}",
-                count(it.calls as u64, "call", "calls")
+                count(it.calls as u64, "operation", "operations")
             );
             Some((label, self.files.find(&it.path, "report.html")?))
         });

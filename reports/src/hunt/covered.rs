@@ -87,7 +87,7 @@ pub enum Feature {
 impl fmt::Display for Feature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Call { workload, name } => write!(f, "the call {name} of {workload}"),
+            Self::Call { workload, name } => write!(f, "the operation {name} of {workload}"),
             Self::Chore(name) => write!(f, "the admin operation {name}"),
             Self::Workload(name) => write!(f, "the workload {name}"),
         }
@@ -124,7 +124,7 @@ impl Covered {
         (all > 0).then(|| {
             format!(
                 "{leaders} of leader in {}{}",
-                count(all, "episode", "episodes"),
+                count(all, "round", "rounds"),
                 named(" (", each, ")")
             )
         })
@@ -197,7 +197,7 @@ impl Hunt {
         let strikes = covered.strikes.iter();
         let strikes = strikes.map(|(kind, n)| format!("{kind} × {}", grouped(*n)));
         let done = [
-            count(covered.calls, "call", "calls"),
+            count(covered.calls, "operation", "operations"),
             format!(
                 "{} of {}{}",
                 judged.len(),
@@ -206,7 +206,11 @@ impl Hunt {
             ),
             format!(
                 "{}{}",
-                count(covered.strikes.values().sum(), "strike", "strikes"),
+                count(
+                    covered.strikes.values().sum(),
+                    "verified fault",
+                    "verified faults"
+                ),
                 named(" (", strikes, ")")
             ),
             covered.episodes().unwrap_or_default(),
@@ -216,7 +220,7 @@ impl Hunt {
             named("workloads: ", workloads.difference(&tried), ""),
             named("faults: ", &(&kinds - &injected) - &verified, ""),
             Moments::of(map).spared(),
-            named("of the tour: ", covered.tour.iter().flatten(), ""),
+            named("of the smoke test: ", covered.tour.iter().flatten(), ""),
         ];
         let in_vain = [
             named("workloads: ", tried.difference(&judged), ""),
@@ -326,7 +330,7 @@ mod tests {
         assert_eq!(
             Vec::from_iter(lines.map(|(label, text)| format!("{label}  {text}"))),
             [
-                "covered  1,200 calls · 1 of 3 workloads (bank) · 2 strikes (kill × 2) · 884 crash states",
+                "covered  1,200 operations · 1 of 3 workloads (bank) · 2 verified faults (kill × 2) · 884 crash states",
                 "exhausted  the crash states of bank on 1 with kill",
                 "no verdict on  workloads: queue · faults: pause",
                 "never tried  workloads: log · faults: disk · 1 of 1 file operation",

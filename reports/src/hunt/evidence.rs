@@ -76,9 +76,9 @@ impl Hunt {
         let calls = covered.calls + covered.states;
         let ordeal = match needs {
             Requirement::Strike if covered.warnings.contains_key("only-companions") => {
-                "a strike at a server that has clients"
+                "a verified fault at a server that has clients"
             }
-            Requirement::Strike => "a strike",
+            Requirement::Strike => "a verified fault",
             Requirement::CrashState => "a crash state",
             Requirement::Run => "with faults ruled out, a run",
         };
@@ -94,7 +94,7 @@ impl Hunt {
             format!("has {judged} of {all}"),
         );
         for (goal, least, has) in [
-            (format!("{CALLS} calls or crash states"), CALLS, calls),
+            (format!("{CALLS} operations or crash states"), CALLS, calls),
             (format!("{ordeal}{place}"), 1, has),
         ] {
             goals.goal(&goal, has >= least, format!("has {}", grouped(has)));

@@ -18,12 +18,12 @@ const KINDS: [Kind; 2] = [
     Kind {
         is_line: false,
         names: ["file operation", "file operations"],
-        label: "file operations struck",
+        label: "file operations hit",
     },
     Kind {
         is_line: true,
         names: ["log line", "log lines"],
-        label: "log lines struck",
+        label: "log lines hit",
     },
 ];
 
@@ -90,8 +90,8 @@ impl Moments {
                 },
             ));
         match each.is_empty() {
-            true => "no moments seen".to_owned(),
-            false => format!("live faults struck at {}", each.join(" and ")),
+            true => "no trigger points seen".to_owned(),
+            false => format!("live faults hit {}", each.join(" and ")),
         }
     }
 
@@ -132,7 +132,7 @@ mod tests {
         let moments = Moments::of(&map.into());
         assert_eq!(
             moments.words(),
-            "live faults struck at 1 of 2 file operations (1 on all nodes) and 1 of 1 log line"
+            "live faults hit 1 of 2 file operations (1 on all nodes) and 1 of 1 log line"
         );
         assert_eq!(moments.spared(), "1 of 2 file operations");
     }

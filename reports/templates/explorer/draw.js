@@ -139,14 +139,14 @@ function draw(canvas, x, quick) {
   ctx.textAlign = "left";
   if (choice.n === 0) {
     ctx.fillStyle = p.unknown;
-    ctx.fillText("no call matches: " + blame(filter), LEFT + 12, top + 16);
+    ctx.fillText("no operation matches: " + blame(filter), LEFT + 12, top + 16);
   }
   x.took = performance.now() - began;
 }
 
 function blame(filter) {
   if (!filter.outcomes.some(Boolean)) return "choose an outcome";
-  const set = [filter.q && "the search", filter.f !== "" && "the call filter", filter.node !== "" && "the node filter", filter.finding !== "" && "the finding filter"].filter(Boolean);
+  const set = [filter.q && "the search", filter.f !== "" && "the operation filter", filter.node !== "" && "the node filter", filter.finding !== "" && "the finding filter"].filter(Boolean);
   return set.length ? "clear " + set.join(" or ") : "choose more outcomes";
 }
 

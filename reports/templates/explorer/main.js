@@ -58,7 +58,7 @@ function explorer(workloads) {
     // Recompute the counts for the zoomed-out view. They include only the calls that match the filter.
     x.pyramid = pyramid(d, x.lanes, x.choice);
     OUTCOMES.forEach((name, k) => { $("n-" + name).textContent = grouped(x.choice.counts[k]); });
-    say(x.choice.all ? "" : grouped(x.choice.n) + " of " + grouped(d.n) + " calls match");
+    say(x.choice.all ? "" : grouped(x.choice.n) + " of " + grouped(d.n) + " operations match");
     changed();
   }
   function changed() {
@@ -194,7 +194,7 @@ function explorer(workloads) {
     const ended = d.length[i] > 0, k = d.outcome[i], t = d.tables;
     line(box, d.text(i), true);
     const how = k === OK ? "ok" : k === FAIL ? "fail, certainly did not happen" : "info, may or may not have happened";
-    const sentence = `Call ${d.index[i]} by process ${d.process[i]}${d.node[i] ? " on " + d.nodeName(i) : ""}: ${how}${d.why(i) ? " (" + d.why(i) + ")" : ""}.`;
+    const sentence = `Operation ${d.index[i]} by process ${d.process[i]}${d.node[i] ? " on " + d.nodeName(i) : ""}: ${how}${d.why(i) ? " (" + d.why(i) + ")" : ""}.`;
     line(box, sentence);
     if (t.timed) {
       const wall = t.epoch === null ? "" : `, ${new Date(t.epoch + d.start[i] / 1000).toISOString()}`;
@@ -212,7 +212,7 @@ function explorer(workloads) {
     for (let i = from + direction; i >= 0 && i < d.n; i += direction) {
       if (x.choice.chosen[i] && (x.picked < 0 || same(i))) return pick(i, true);
     }
-    say("no more calls in that direction");
+    say("no more operations in that direction");
   }
   const alongKey = (i) => d.key[i] === d.key[x.picked];
   const alongLane = (i) => x.lanes.lane[i] === x.lanes.lane[x.picked];
@@ -270,7 +270,7 @@ function explorer(workloads) {
       return row;
     }));
     const first = n ? page * PAGE + 1 : 0;
-    $("x-rows").textContent = `Calls ${grouped(first)}–${grouped(page * PAGE + inView.length)} of ${grouped(n)} that match the filter in this view`;
+    $("x-rows").textContent = `Operations ${grouped(first)}–${grouped(page * PAGE + inView.length)} of ${grouped(n)} that match the filter in this view`;
     $("x-before").disabled = page === 0;
     $("x-after").disabled = (page + 1) * PAGE >= n;
   }
@@ -419,7 +419,7 @@ async function start() {
     for (const one of document.querySelectorAll("#x")) one.hidden = true;
     const p = document.createElement("p");
     p.className = "note";
-    p.textContent = "This browser could not unpack the calls (" + e.message + "). Everything else on this page is complete.";
+    p.textContent = "This browser could not unpack the operations (" + e.message + "). Everything else on this page is complete.";
     $("explorer").append(p);
   }
 }

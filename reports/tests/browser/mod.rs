@@ -631,7 +631,7 @@ fn large(n: u64, name: &str) {
     let paint =
         browser.eval("performance.getEntriesByName('first-contentful-paint')[0]?.startTime");
     eprintln!(
-        "{name}: {} of {} calls, {size} bytes, redraw {out} ms, at 1 % {zoomed} ms, first paint {paint} ms",
+        "{name}: {} of {} operations, {size} bytes, redraw {out} ms, at 1 % {zoomed} ms, first paint {paint} ms",
         report.calls.shown, report.calls.of
     );
     browser.press("n");

@@ -135,7 +135,10 @@ fn the_longest_silence_of_a_node_spans_its_outage() {
         (n1.from, n1.until),
         (Nanos::from_secs(11), Nanos::from_secs(40))
     );
-    assert_eq!(report.stats.nodes[1].silence, None, "n2 received no calls");
+    assert_eq!(
+        report.stats.nodes[1].silence, None,
+        "n2 received no operations"
+    );
 }
 
 #[test]

@@ -173,7 +173,7 @@ fn the_first_screen_explains_the_verdict_its_confidence_and_the_next_command() {
             fixture::failing(100),
             [
                 "linearizable</bdi> means",
-                "Certain; 3 calls prove it.",
+                "Certain; 3 operations prove it.",
                 "schism repro 20261121T024512Z-k3f9 --tries 20",
             ],
         ),
@@ -221,7 +221,7 @@ fn the_page_of_a_broken_run_shows_the_error_the_node_and_the_next_commands() {
         "<code><bdi>schism doctor etcd</bdi></code>",
         "schism run etcd --lab 5 --time 60s --seed 0x5eed1a7c",
         "The last 40 of 60 lines of log.txt.",
-        "No call had been made.",
+        "No operation had been sent.",
     ] {
         assert!(page.contains(part), "{part:?} is not in\n{page}");
     }
@@ -237,7 +237,7 @@ fn the_page_of_a_broken_run_shows_the_error_the_node_and_the_next_commands() {
     });
     for part in [
         "during the workload",
-        "12,345 calls were recorded before, but not checked.",
+        "12,345 operations were recorded before, but not checked.",
         "schism check 20261121T024512Z-k3f9",
         "schism heal 20261121T024512Z-k3f9",
         "partition {n1} | {n2 n3}",

@@ -37,7 +37,7 @@ fn a_hundred_thousand_calls_make_a_small_page() {
         "{}",
         report.calls.data.len()
     );
-    assert!(page.contains("calls are drawn: a sample of each outcome"));
+    assert!(page.contains("operations are drawn: a sample of each outcome"));
     page_elements(&page);
 }
 
@@ -112,7 +112,7 @@ fn a_shortened_proof_states_its_full_length() {
     let report = Report::new(fixture::meta(), &history, checks, vec![]);
     let page = html::page(&report, None);
     assert!(page.contains("40 of 90 shown"));
-    assert!(page.contains("reduced to 90 calls of 303, not minimal"));
+    assert!(page.contains("reduced to 90 operations of 303, not minimal"));
     let card = text::card(&report, 1, Style::PLAIN).unwrap();
     let proof = card.lines().skip_while(|l| !l.ends_with("Smallest proof"));
     assert_eq!(
@@ -122,14 +122,14 @@ fn a_shortened_proof_states_its_full_length() {
             .count(),
         90
     );
-    assert!(summary::page(&report).contains("20 of 90 calls shown."));
+    assert!(summary::page(&report).contains("20 of 90 operations shown."));
 }
 
 #[test]
 fn runs_with_zero_or_one_call_render_correctly() {
     for (report, story) in [
-        (fixture::empty(), "received no calls"),
-        (fixture::single(), "received 1 call"),
+        (fixture::empty(), "received no operations"),
+        (fixture::single(), "received 1 operation"),
     ] {
         for (name, text) in renderings(&report) {
             for bad in ["NaN", "undefined", " holds"] {

@@ -26,7 +26,7 @@ fn a_failing_run_ends_with_its_finding_in_words() {
      contradicted by the database.
      During: partition {n1 n2} | {n3 n4 n5} (injected 0:24.000, verified: 0/20 probes crossed, 20/20
      inside passed). n1 was on the minority side. n3 was on the majority side.
-     3 calls of 3 are enough to prove it. 11 more of this kind.
+     3 operations of 3 are enough to prove it. 11 more of this kind.
      schism check 20261121T024512Z-k3f9   ·   schism show 20261121T024512Z-k3f9/1
 
   checks    linearizable FAIL · coverage pass
@@ -53,21 +53,21 @@ fn the_card_has_the_whole_proof() {
      inside passed). n1 was on the minority side. n3 was on the majority side.
 
   Smallest proof
-     3 calls of 3 are enough to prove it.
+     3 operations of 3 are enough to prove it.
      0  p4  n3  write 17=88   0:31.061–0:31.066  ok
      2  p4  n3  write 17=93   0:31.198–0:31.204  ok
      4  p9  n1  read 17 → 88  0:31.611–0:31.613  ok
 
   Could the test be wrong?
-     ✓ every call of the proof ended, and its outcome is known
-     ✓ one monotonic clock, outside the tested nodes, orders all calls
-     ✓ calls of the proof that do not overlap are at least 132 ms apart
+     ✓ every operation of the proof ended, and its outcome is known
+     ✓ one monotonic clock, outside the tested nodes, orders all operations
+     ✓ operations of the proof that do not overlap are at least 132 ms apart
 
   Reproduce
      schism check 20261121T024512Z-k3f9
        checks the recorded history again; the verdict is always the same
      schism show 20261121T024512Z-k3f9/1
-       shows this finding in the terminal, with every call
+       shows this finding in the terminal, with every operation
      schism run etcd --lab 5 --time 60s --seed 0x5eed1a7c
        repeats the run with the same random choices; the system's own timing may differ
 "
@@ -256,7 +256,7 @@ fn the_page_tells_the_finding_with_its_proof_and_its_fault() {
         "n1 was on the minority side. n3 was on the majority side.",
         "linearizable, which the system was expected to provide. This also rules out strict serializable. Still possible: \
          sequential, key by key",
-        "aria-label=\"The calls that prove finding 1, with one lane per process, in real time\"",
+        "aria-label=\"The operations that prove finding 1, with one lane per process, in real time\"",
         "read 17 → 88",
         "407 ms",
         "0/20 probes crossed, 20/20 inside passed",
@@ -373,11 +373,11 @@ fn a_read_of_a_failed_write_casts_doubt_on_the_adapter() {
     let line = |settled: bool, text: &str| (settled, text.to_owned());
     assert!(run(6).contains(&line(
         true,
-        "on key 17, calls reported as `fail` tried to write 1 value that no other call wrote, and no read returned such a value"
+        "on key 17, operations reported as `fail` tried to write 1 value that no other operation wrote, and no read returned such a value"
     )));
     assert!(run(5).contains(&line(
         false,
-        "call 4 returned 5, which only a call reported as `fail` had written: the adapter may report `fail` without \
+        "operation 4 returned 5, which only an operation reported as `fail` had written: the adapter may report `fail` without \
          being sure"
     )));
 }
@@ -396,7 +396,7 @@ fn the_report_of_an_imported_history_claims_only_what_is_known() {
     assert!(
         report
             .story
-            .starts_with("The system on 5 nodes received 3 calls in 31.6 s: all succeeded")
+            .starts_with("The system on 5 nodes received 3 operations in 31.6 s: all succeeded")
     );
     assert!(!report.story.contains("injected"));
     assert!(report.findings[0].again.is_empty());

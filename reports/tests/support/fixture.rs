@@ -363,7 +363,7 @@ pub(crate) fn check(name: &str, verdict: Verdict) -> Check {
     Check {
         name: name.to_owned(),
         decides: match name {
-            "linearizable" => "Each key behaves as if every call took effect at one instant between being sent and being answered.",
+            "linearizable" => "Each key behaves as if every operation took effect at one instant between being sent and being answered.",
             _ => "There were reads, faults that took effect, and final reads of every key.",
         }
         .to_owned(),

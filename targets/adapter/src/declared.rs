@@ -58,7 +58,7 @@ impl OwnWorkloads {
             }
             if matches!(declared.calls, Some(Calls::Program)) && !has_program {
                 let why =
-                    "only the program of `stdio` can choose calls; list the functions instead";
+                    "only the program of `stdio` can choose operations; list the functions instead";
                 return Err(at(&["calls"], why.to_owned()));
             }
             let model = declared.model.iter().map(|it| ("model", it));
@@ -107,7 +107,7 @@ fn wrong_name(name: &str) -> Option<String> {
     let is_taken = JsonWorkload::named(name).is_some()
         || json_workload::names().contains(&name)
         || ["command", "transaction"].contains(&name);
-    is_taken.then(|| format!("`{name}` is a built-in workload or function, which takes only `check` here; for calls of your own, choose another name"))
+    is_taken.then(|| format!("`{name}` is a built-in workload or function, which takes only `check` here; for operations of your own, choose another name"))
 }
 
 /// Returns the files beside a model that it imports, directly or through each other. They have its extension.

@@ -5,15 +5,15 @@ use kit::ErrorClass;
 
 pub(crate) const CONNECTION_LOST: ErrorClass = ErrorClass::new(
     "connection-lost",
-    "the connection ended before the answer was complete; the adapter's rule for `reset` decides whether the call may have taken effect",
+    "the connection ended before the answer was complete; the adapter's rule for `reset` decides whether the operation may have taken effect",
 );
 pub(crate) const CLIENT_TIMEOUT: ErrorClass = ErrorClass::new(
     "client-timeout",
-    "no answer came within the adapter's own `timeout`; its rule for `timeout` decides whether the call may have taken effect. Or a transaction was too slow, and sent no commit",
+    "no answer came within the adapter's own `timeout`; its rule for `timeout` decides whether the operation may have taken effect. Or a transaction was too slow, and sent no commit",
 );
 pub(crate) const REFUSED: ErrorClass = ErrorClass::new(
     "refused",
-    "the database refused the call because of the stored data, as the request's `mismatch` defines it, so the call did not take effect",
+    "the database refused the operation because of the stored data, as the request's `mismatch` defines it, so the operation did not take effect",
 );
 pub(crate) const CAS_MISMATCH: ErrorClass = ErrorClass::new(
     "cas-mismatch",
@@ -25,15 +25,15 @@ pub(crate) const REDIRECTED: ErrorClass = ErrorClass::new(
 );
 pub(crate) const STRANGE: ErrorClass = ErrorClass::new(
     "strange-answer",
-    "the answer says that the call succeeded, but its value cannot be read, so a change may have taken effect",
+    "the answer says that the operation succeeded, but its value cannot be read, so a change may have taken effect",
 );
 pub(crate) const UNPARSABLE: ErrorClass = ErrorClass::new(
     checkers::health::UNPARSABLE_ANSWER,
-    "a complete answer says that the call succeeded, but cannot be parsed; this fails the run, unless a fault may explain it",
+    "a complete answer says that the operation succeeded, but cannot be parsed; this fails the run, unless a fault may explain it",
 );
 pub(crate) const UNSUPPORTED: ErrorClass = ErrorClass::new(
     "unsupported",
-    "the adapter does not offer this call, so nothing was sent",
+    "the adapter does not offer this operation, so nothing was sent",
 );
 pub(crate) const ENDED: ErrorClass = ErrorClass::new(
     "adapter-ended",
@@ -41,7 +41,7 @@ pub(crate) const ENDED: ErrorClass = ErrorClass::new(
 );
 pub(crate) const FAIL: ErrorClass = ErrorClass::new(
     "adapter-fail",
-    "the adapter's program replied `fail` without words that can serve as a class, so the call did not take effect",
+    "the adapter's program replied `fail` without words that can serve as a class, so the operation did not take effect",
 );
 pub(crate) const INFO: ErrorClass = ErrorClass::new(
     "adapter-info",
@@ -64,7 +64,7 @@ pub const ERROR_CLASSES: &[ErrorClass] = &[
     INFO,
     ErrorClass::new(
         "http-NNN",
-        "the server answered with the HTTP status NNN; the adapter's `outcomes` decide whether the call may have taken effect",
+        "the server answered with the HTTP status NNN; the adapter's `outcomes` decide whether the operation may have taken effect",
     ),
 ];
 

@@ -158,7 +158,7 @@ pub(crate) struct Section {
     outcomes: Option<de::IgnoredAny>, // `Meanings` reads it.
     /// The time limit of a request, such as `2s`. Default: the run's `op_timeout`.
     timeout: Option<Seconds>,
-    /// The program that makes the calls, with its arguments. It runs in the folder of the file. To a call that it does not know, it
+    /// The program that sends the operations, with its arguments. It runs in the folder of the file. To an operation that it does not know, it
     /// answers `"fail": "unsupported"`.
     stdio: Option<Words>,
     /// For a library, whose `stdio` has `{data}`: whether all clients share one instance of the program.
@@ -183,7 +183,7 @@ pub(crate) struct Section {
     /// Settings of the server, by name. Tiny values and `target.settings` override them. Templates get the result as `settings`.
     #[serde(default)]
     settings: Mapping,
-    /// Settings that time elections, with their usual values, such as `1000ms`. `target.pace` divides them, and hunts draw a pace up to
+    /// Settings that time elections, with their usual values, such as `1000ms`. `target.pace` divides them, and hunts draw a timeout scale up to
     /// 4.
     #[serde(default)]
     timers: Mapping,
@@ -217,7 +217,7 @@ pub(crate) struct Section {
     /// must agree.
     digest: Option<DigestCommand>,
     /// A command that prints a line `NAME DIGEST` or `NAME POSITION DIGEST` for each list that a node keeps, such as that of its
-    /// tables. schism compares them in an audit, and after each episode with a restart.
+    /// tables. schism compares them in an audit, and after each round with a restart.
     catalogue: Option<DigestCommand>,
     /// The setups in which the database keeps its promises. `schism hunt` draws from them.
     #[serde(default)]
@@ -322,7 +322,8 @@ impl Section {
         let section = std::mem::take(&mut self.workloads);
         let own = OwnWorkloads::of(section, dir, self.stdio.is_some())?;
         if self.client.is_some() && !own.all.is_empty() {
-            let why = "a built-in `client` cannot make calls of your own; use `ops` or `stdio`";
+            let why =
+                "a built-in `client` cannot send operations of your own; use `ops` or `stdio`";
             return Err((vec!["workloads".to_owned()], why.to_owned()));
         }
         if let Some(ops) = &mut self.ops {
@@ -474,7 +475,7 @@ impl AdapterFile {
             (Some(_), Some(_)) => return Err("use either `ops` or `stdio`, not both".to_owned()),
             (None, None) => {
                 return Err(
-                    "the file does not say how to make calls: add `ops` for HTTP, `client: postgres` for a known protocol, or `stdio: python3 adapter.py`"
+                    "the file does not say how to send operations: add `ops` for HTTP, `client: postgres` for a known protocol, or `stdio: python3 adapter.py`"
                         .to_owned(),
                 );
             }
@@ -1101,7 +1102,7 @@ launch:
         }
         let neither = read("adapter: x\nport: 1\n").unwrap_err();
         assert!(
-            neither.contains("DIR/x.yaml: the file does not say how to make calls"),
+            neither.contains("DIR/x.yaml: the file does not say how to send operations"),
             "{neither}"
         );
         let both = read(&format!("{GOOD}stdio: python3 a.py\n")).unwrap_err();

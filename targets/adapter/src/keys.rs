@@ -30,11 +30,14 @@ pub fn keys() -> Vec<(&'static str, Keys)> {
         ("A tiny value", Keys::of::<crate::release::TinySection>()),
         ("primary", Keys::of::<crate::primary::PrimarySection>()),
         ("A role", Keys::of::<crate::roles::Role>()),
-        ("A chore", Keys::of::<crate::operations::ChoreSection>()),
+        (
+            "An admin operation",
+            Keys::of::<crate::operations::ChoreSection>(),
+        ),
         (
             "membership",
             Keys::of::<crate::operations::MembershipSection>(),
         ),
-        ("An excuse", Keys::of::<control::Excuse>()),
+        ("An expected failure", Keys::of::<control::Excuse>()),
     ]
 }

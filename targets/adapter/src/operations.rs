@@ -86,7 +86,7 @@ pub(crate) struct ChoreSection {
     pub(crate) run: Script,
     /// The role or group of the destination. Default: another group of the node's role, or else another node.
     pub(crate) to: Option<String>,
-    /// A script that undoes `run`, which makes the chore a fault of your own: it lasts for `for`. It may run more than once, and also if `run` never did.
+    /// A script that undoes `run`, which makes the admin operation a fault of your own: it lasts for `for`. It may run more than once, and also if `run` never did.
     pub(crate) undo: Option<Script>,
     /// A script that prints something else after the task than before it. After `undo`, it must print the same as before.
     pub(crate) look: Script,

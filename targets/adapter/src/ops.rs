@@ -396,7 +396,7 @@ pub(crate) struct RequestSection {
     value: Option<String>,
     /// The answers that mean that there is no value.
     absent: Option<Symptoms>,
-    /// The answers that mean that the call was refused because of the stored data. `cas` needs it.
+    /// The answers that mean that the operation was refused because of the stored data. `cas` needs it.
     mismatch: Option<Symptoms>,
     /// The answers with which the database reports a damaged value.
     corrupt: Option<Symptoms>,

@@ -58,7 +58,7 @@ pub(crate) struct Package {
     arrange: String,
 }
 
-/// An entry of `tiny`. It must not weaken a promise.
+/// An entry of `tiny`. It must not weaken a consistency model.
 #[derive(Debug, Deserialize, Documented, DocumentedFields)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct TinySection {

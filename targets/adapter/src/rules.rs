@@ -208,11 +208,11 @@ fn general(seen: Symptom) -> Option<Symptom> {
 /// The outcome of a call, according to a rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// The call happened.
+    /// The operation happened.
     Ok,
     /// The call did not happen, and it will not happen later.
     Fail,
-    /// The call may have happened.
+    /// The operation may have happened.
     Info,
 }
 
@@ -235,11 +235,11 @@ pub struct Outcomes(BTreeMap<Symptom, Verdict>, Vec<(BodyRule, Verdict)>);
 #[derive(Debug, Clone, Default, Deserialize, Documented, DocumentedFields)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct OutcomesSection {
-    /// The call happened. Default: `2xx`, except 202.
+    /// The operation happened. Default: `2xx`, except 202.
     ok: Option<Symptoms>,
-    /// The call did not happen, and never will. Default: `refused`, 400, 401, 403, 405.
+    /// The operation did not happen, and never will. Default: `refused`, 400, 401, 403, 405.
     fail: Option<Symptoms>,
-    /// The call may have happened. Default: `timeout`, `reset`, 429, `5xx`.
+    /// The operation may have happened. Default: `timeout`, `reset`, 429, `5xx`.
     info: Option<Symptoms>,
 }
 
@@ -315,7 +315,7 @@ impl Outcomes {
                 return (*verdict, format!("outcomes: {verdict}: {rule}"));
             }
         }
-        let why = format!("no rule covers {seen}, so the call may have happened");
+        let why = format!("no rule covers {seen}, so the operation may have happened");
         (Verdict::Info, why)
     }
 }

@@ -464,7 +464,7 @@ impl StdioClient {
             #[serde(default)]
             value: Value,
         }
-        let failed = |why: String| format!("the program chose no call: {why}");
+        let failed = |why: String| format!("the program chose no operation: {why}");
         let request = json!({ "key": question.key, "value": question.value });
         let answer = match self.exchange(Anything::NEXT, request).await.1 {
             Ok(Reply::Ok(answer)) => answer,
@@ -474,7 +474,7 @@ impl StdioClient {
         };
         let Chosen { f, key, value } = Chosen::deserialize(&answer).map_err(|_| {
             failed(format!(
-                r#"it must answer "next" with a call such as {{"f":"book","value":7}}, not with {answer}"#
+                r#"it must answer "next" with an operation such as {{"f":"book","value":7}}, not with {answer}"#
             ))
         })?;
         if let Some(why) = Calls::wrong_name(&f) {

@@ -51,7 +51,7 @@ pub(crate) const ROWS: &[Row] = &[
 
 pub(crate) const NO_DISK: ErrorClass = ErrorClass::new(
     "not-sent",
-    "schism could not write or read the files on the node's disk, so the call did not take effect",
+    "schism could not write or read the files on the node's disk, so the operation did not take effect",
 );
 pub(crate) const ABORTED: ErrorClass = ErrorClass::new(
     "abort",

@@ -36,7 +36,7 @@ pub(crate) type Row = kit::ErrorRow<Why>;
 
 pub(crate) const REJECTED: ErrorClass = ErrorClass::new(
     "rejected",
-    "the server refused the statement, or the table could not be created, so the call did not take effect",
+    "the server refused the statement, or the table could not be created, so the operation did not take effect",
 );
 pub(crate) const STRANGE_ANSWER: ErrorClass = ErrorClass::new(
     "strange-answer",
@@ -53,7 +53,7 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     ),
     ErrorClass::new(
         "not-sent",
-        "the driver could not prepare or send the statement, so the call did not take effect",
+        "the driver could not prepare or send the statement, so the operation did not take effect",
     ),
     ErrorClass::new(
         "server-error",
@@ -65,11 +65,11 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     ),
     ErrorClass::new(
         "too-many-requests",
-        "the coordinator is overloaded and refused the call, so it did not take effect",
+        "the coordinator is overloaded and refused the operation, so it did not take effect",
     ),
     ErrorClass::new(
         "unavailable",
-        "too few replicas are up for the consistency level, or the node is still starting, so the call did not take effect",
+        "too few replicas are up for the consistency level, or the node is still starting, so the operation did not take effect",
     ),
 ];
 

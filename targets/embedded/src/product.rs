@@ -201,23 +201,23 @@ impl kit::Product for Product {
         ),
         ErrorClass::new(
             "unsupported",
-            "the store does not support this call in its replication mode",
+            "the store does not support this operation in its replication mode",
         ),
         ErrorClass::new(
             "unavailable",
-            "the node said that it is unavailable, so the call did not take effect",
+            "the node said that it is unavailable, so the operation did not take effect",
         ),
         ErrorClass::new(
             "rejected",
-            "the node refused the call, so it did not take effect",
+            "the node refused the operation, so it did not take effect",
         ),
         ErrorClass::new(
             "lost",
-            "the answer was lost or made no sense, so the call may have taken effect",
+            "the answer was lost or made no sense, so the operation may have taken effect",
         ),
         ErrorClass::new(
             "not-sent",
-            "there was no connection, so the call was not sent and did not take effect",
+            "there was no connection, so the operation was not sent and did not take effect",
         ),
     ];
 

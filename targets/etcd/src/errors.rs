@@ -144,11 +144,11 @@ const ROWS: &[ErrorRow<Refusal>] = &[
 
 const REJECTED: ErrorClass = ErrorClass::new(
     "rejected",
-    "the lease or the revision that the call needs no longer exists, so the call did not take effect",
+    "the lease or the revision that the operation needs no longer exists, so the operation did not take effect",
 );
 const CAS_MISMATCH: ErrorClass = ErrorClass::new(
     "cas-mismatch",
-    "a key did not have the value or the revision that the call expected, so nothing was changed",
+    "a key did not have the value or the revision that the operation expected, so nothing was changed",
 );
 
 /// Every class of errors that a client records.
@@ -159,27 +159,27 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     CAS_MISMATCH,
     ErrorClass::new(
         "proposal-dropped",
-        "the member dropped the request before it reached any log, as during an election, so the call did not take effect",
+        "the member dropped the request before it reached any log, as during an election, so the operation did not take effect",
     ),
     ErrorClass::new(
         "too-many-requests",
-        "the member was too far behind with applying its log, so the call did not take effect",
+        "the member was too far behind with applying its log, so the operation did not take effect",
     ),
     ErrorClass::new(
         "too-large",
-        "etcd refused the request as too large, so the call did not take effect",
+        "etcd refused the request as too large, so the operation did not take effect",
     ),
     ErrorClass::new(
         "no-leader",
-        "the member had no leader, as during an election, so the call did not take effect",
+        "the member had no leader, as during an election, so the operation did not take effect",
     ),
     ErrorClass::new(
         "bad-request",
-        "etcd refused the request as malformed, so the call did not take effect",
+        "etcd refused the request as malformed, so the operation did not take effect",
     ),
     ErrorClass::new(
         "permission-denied",
-        "etcd denied access to the key, so the call did not take effect",
+        "etcd denied access to the key, so the operation did not take effect",
     ),
     ErrorClass::new(
         "no-space",

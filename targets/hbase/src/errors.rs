@@ -108,11 +108,11 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     http::STRANGE_ANSWER,
     ErrorClass::new(
         "unavailable",
-        "no region server was serving the row, as while a region moves or recovers, so the call did not take effect",
+        "no region server was serving the row, as while a region moves or recovers, so the operation did not take effect",
     ),
     ErrorClass::new(
         "too-many-requests",
-        "the region server was overloaded, so the call did not take effect",
+        "the region server was overloaded, so the operation did not take effect",
     ),
     ErrorClass::new(
         "server-error",

@@ -73,12 +73,12 @@ pub(crate) const ROWS: &[Row] = &[
 /// The class of a call that came before the system was ready.
 pub const UNAVAILABLE: ErrorClass = ErrorClass::new(
     "unavailable",
-    "the server was not ready yet, so the call did not take effect",
+    "the server was not ready yet, so the operation did not take effect",
 );
 /// The class of a call that lacked a file.
 pub const MISSING: ErrorClass = ErrorClass::new(
     "absent",
-    "a file or a folder that the call needs is missing or has lost its content, so the call did not take effect",
+    "a file or a folder that the operation needs is missing or has lost its content, so the operation did not take effect",
 );
 
 /// Every class of errors that a client records.
@@ -89,15 +89,15 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     MISSING,
     ErrorClass::new(
         "safe-mode",
-        "the NameNode was in safe mode, as it is until the DataNodes have reported their blocks, so the call did not take effect",
+        "the NameNode was in safe mode, as it is until the DataNodes have reported their blocks, so the operation did not take effect",
     ),
     ErrorClass::new(
         "no-leader",
-        "the NameNode was a standby, so the call did not take effect",
+        "the NameNode was a standby, so the operation did not take effect",
     ),
     ErrorClass::new(
         "exists",
-        "a file of that name already exists, so the call did not take effect",
+        "a file of that name already exists, so the operation did not take effect",
     ),
     ErrorClass::new(
         "server-error",

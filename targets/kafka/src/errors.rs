@@ -31,19 +31,19 @@ pub(crate) const IN_FLIGHT: ErrorClass = ErrorClass::new(
 );
 const NO_ANSWER: ErrorClass = ErrorClass::new(
     "no-answer",
-    "a request that changes no message failed or was not answered in time, so the call did not take effect",
+    "a request that changes no message failed or was not answered in time, so the operation did not take effect",
 );
 pub(crate) const NO_OFFSET: ErrorClass = ErrorClass::new(
     "no-offset",
-    "the message was written, but the broker did not report its offset, so the call has no id to return",
+    "the message was written, but the broker did not report its offset, so the operation has no id to return",
 );
 const TOO_LATE: ErrorClass = ErrorClass::new(
     "lock-expired",
-    "the broker refused the only attempt to acknowledge a message, because the client no longer holds it, so the call did not take effect",
+    "the broker refused the only attempt to acknowledge a message, because the client no longer holds it, so the operation did not take effect",
 );
 pub(crate) const UNSUPPORTED: ErrorClass = ErrorClass::new(
     "unsupported",
-    "the call names a set by a text, and sets on Kafka have numbers, so nothing was sent",
+    "the operation names a set by a text, and sets on Kafka have numbers, so nothing was sent",
 );
 
 /// Every class of errors that the clients record.
@@ -64,11 +64,11 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     ),
     ErrorClass::new(
         "no-acknowledgement",
-        "no broker confirmed the call in time, so it may have taken effect",
+        "no broker confirmed the operation in time, so it may have taken effect",
     ),
     ErrorClass::new(
         "not-sent",
-        "the client could not send the call, usually because it found no leader or coordinator, so the call did not take effect",
+        "the client could not send the operation, usually because it found no leader or coordinator, so the operation did not take effect",
     ),
     ErrorClass::new(
         "perhaps-committed",

@@ -48,7 +48,7 @@ pub(crate) const ROWS: &[ErrorRow<u16>] = &[
 
 pub(crate) const BAD_KEY: ErrorClass = ErrorClass::new(
     "bad-key",
-    "the workload used a key that is not a number, which the tables cannot store, so the call did not take effect",
+    "the workload used a key that is not a number, which the tables cannot store, so the operation did not take effect",
 );
 pub(crate) const NO_ACCOUNT: ErrorClass = ErrorClass::new(
     "no-account",
@@ -56,7 +56,7 @@ pub(crate) const NO_ACCOUNT: ErrorClass = ErrorClass::new(
 );
 pub(crate) const NO_ID: ErrorClass = ErrorClass::new(
     "no-id",
-    "the server returned no id for the inserted row, so the call has no id",
+    "the server returned no id for the inserted row, so the operation has no id",
 );
 const CONNECTION_LOST: ErrorClass = ErrorClass::new(
     "connection-lost",
@@ -64,7 +64,7 @@ const CONNECTION_LOST: ErrorClass = ErrorClass::new(
 );
 pub(crate) const BAD_STATEMENT: ErrorClass = ErrorClass::new(
     "bad-statement",
-    "the server does not understand the statement, so the call did not take effect",
+    "the server does not understand the statement, so the operation did not take effect",
 );
 
 /// Every class of errors that a client records.
@@ -80,15 +80,15 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     ),
     ErrorClass::new(
         "too-many-connections",
-        "the server had no connection to spare, so the call did not take effect",
+        "the server had no connection to spare, so the operation did not take effect",
     ),
     ErrorClass::new(
         "refused",
-        "the server denied access to the user, so the call did not take effect",
+        "the server denied access to the user, so the operation did not take effect",
     ),
     ErrorClass::new(
         UNREADY,
-        "the node is not in a cluster with a majority, or has not caught up yet, so the call did not take effect",
+        "the node is not in a cluster with a majority, or has not caught up yet, so the operation did not take effect",
     ),
     ErrorClass::new(
         "shutting-down",
@@ -96,15 +96,15 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     ),
     ErrorClass::new(
         "duplicate",
-        "a row with the same unique key already exists, so the call did not take effect",
+        "a row with the same unique key already exists, so the operation did not take effect",
     ),
     ErrorClass::new(
         "no-table",
-        "a table of the workload does not exist on this server, so the call did not take effect",
+        "a table of the workload does not exist on this server, so the operation did not take effect",
     ),
     ErrorClass::new(
         "locked",
-        "the statement could not get a lock in time, so the call did not take effect",
+        "the statement could not get a lock in time, so the operation did not take effect",
     ),
     ErrorClass::new(
         "deadlock",
@@ -112,11 +112,11 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     ),
     ErrorClass::new(
         READ_ONLY,
-        "the server or the transaction accepts no writes, so the call did not take effect",
+        "the server or the transaction accepts no writes, so the operation did not take effect",
     ),
     ErrorClass::new(
         "table-changed",
-        "a table was rebuilt after the transaction took its snapshot, so the call did not take effect",
+        "a table was rebuilt after the transaction took its snapshot, so the operation did not take effect",
     ),
     ErrorClass::new(
         "unconfirmed",

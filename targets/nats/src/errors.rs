@@ -39,7 +39,7 @@ pub(crate) const CONNECTION_LOST: ErrorClass = ErrorClass::new(
 );
 const GONE: ErrorClass = ErrorClass::new(
     "no-stream",
-    "the stream does not exist, so the call did not take effect",
+    "the stream does not exist, so the operation did not take effect",
 );
 pub(crate) const IN_FLIGHT: ErrorClass = ErrorClass::new(
     "in-flight",
@@ -47,7 +47,7 @@ pub(crate) const IN_FLIGHT: ErrorClass = ErrorClass::new(
 );
 pub(crate) const NOT_CONNECTED: ErrorClass = ErrorClass::new(
     "not-connected",
-    "a client of a log had no connection, so the call did not take effect; the client keeps its position and connects again",
+    "a client of a log had no connection, so the operation did not take effect; the client keeps its position and connects again",
 );
 pub(crate) const SET_CHANGED: ErrorClass = ErrorClass::new(
     "set-changed",
@@ -74,11 +74,11 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     ),
     ErrorClass::new(
         "no-jetstream",
-        "JetStream is off for the server or the account, so the call did not take effect",
+        "JetStream is off for the server or the account, so the operation did not take effect",
     ),
     ErrorClass::new(
         "no-responders",
-        "no server listens to the subject, because the stream or consumer is gone or has no leader, or JetStream is off, so the call did not take effect",
+        "no server listens to the subject, because the stream or consumer is gone or has no leader, or JetStream is off, so the operation did not take effect",
     ),
     ErrorClass::new(
         "not-stored",

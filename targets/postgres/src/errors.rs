@@ -63,7 +63,7 @@ pub(crate) const ROWS: &[ErrorRow<&str>] = &[
 
 pub(crate) const BAD_KEY: ErrorClass = ErrorClass::new(
     "bad-key",
-    "the workload used a key that is not a number, which the tables cannot store, so the call did not take effect",
+    "the workload used a key that is not a number, which the tables cannot store, so the operation did not take effect",
 );
 pub(crate) const NO_ACCOUNT: ErrorClass = ErrorClass::new(
     "no-account",
@@ -71,7 +71,7 @@ pub(crate) const NO_ACCOUNT: ErrorClass = ErrorClass::new(
 );
 pub(crate) const NO_ID: ErrorClass = ErrorClass::new(
     "no-id",
-    "the sequence returned no value, so the call has no id",
+    "the sequence returned no value, so the operation has no id",
 );
 const CONNECTION_LOST: ErrorClass = ErrorClass::new(
     "connection-lost",
@@ -101,7 +101,7 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     DEADLOCK,
     ErrorClass::new(
         "refused",
-        "the server could not open a connection that the call needed, so the call did not take effect",
+        "the server could not open a connection that the operation needed, so the operation did not take effect",
     ),
     ErrorClass::new(
         "bad-value",
@@ -113,7 +113,7 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     ),
     ErrorClass::new(
         "read-only",
-        "the server accepts no writes, as a standby does not, so the call did not take effect",
+        "the server accepts no writes, as a standby does not, so the operation did not take effect",
     ),
     ErrorClass::new(
         "idle-too-long",
@@ -133,23 +133,23 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     ),
     ErrorClass::new(
         "bad-statement",
-        "the server refused the statement because of its syntax, a missing table or a missing privilege, so the call did not take effect",
+        "the server refused the statement because of its syntax, a missing table or a missing privilege, so the operation did not take effect",
     ),
     ErrorClass::new(
         "out-of-resources",
-        "the server lacked disk space, memory or connections; the call did not take effect, unless the error ended the session during the commit",
+        "the server lacked disk space, memory or connections; the operation did not take effect, unless the error ended the session during the commit",
     ),
     ErrorClass::new(
         "locked",
-        "the statement could not get a lock in time, so the call did not take effect",
+        "the statement could not get a lock in time, so the operation did not take effect",
     ),
     ErrorClass::new(
         "canceled",
-        "the statement was canceled, as by statement_timeout, so the call did not take effect",
+        "the statement was canceled, as by statement_timeout, so the operation did not take effect",
     ),
     ErrorClass::new(
         "not-ready",
-        "the server was starting, stopping or recovering, so the call did not take effect",
+        "the server was starting, stopping or recovering, so the operation did not take effect",
     ),
     ErrorClass::new(
         "shutting-down",

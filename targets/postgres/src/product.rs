@@ -66,7 +66,7 @@ impl kit::Product for Product {
         Deployment::BINARIES,
         (
             "upgrade",
-            "like upgrade_to with a folder, and adds the chore upgrade to --faults maintenance",
+            "like upgrade_to with a folder, and adds the admin operation upgrade to --faults maintenance",
         ),
         (
             "database",

@@ -42,7 +42,7 @@ pub(crate) const ERRORS: ErrorTable<Option<i64>> = ErrorTable::new(
     &[
         ErrorClass::new(
             TIMEOUT,
-            "no answer came in time, or your program answered with error 0, so the call may have taken effect",
+            "no answer came in time, or your program answered with error 0, so the operation may have taken effect",
         ),
         ErrorClass::new(
             "node-not-found",
@@ -54,7 +54,7 @@ pub(crate) const ERRORS: ErrorTable<Option<i64>> = ErrorTable::new(
         ),
         ErrorClass::new(
             "temporarily-unavailable",
-            "a node was not running, or it answered with error 11, so the call did not take effect",
+            "a node was not running, or it answered with error 11, so the operation did not take effect",
         ),
         ErrorClass::new(
             "malformed-request",
@@ -62,11 +62,11 @@ pub(crate) const ERRORS: ErrorTable<Option<i64>> = ErrorTable::new(
         ),
         ErrorClass::new(
             "crash",
-            "the node exited before it answered, or it answered with error 13, so the call may have taken effect",
+            "the node exited before it answered, or it answered with error 13, so the operation may have taken effect",
         ),
         ErrorClass::new(
             "abort",
-            "your program answered with error 14: it gave up, and the call did not take effect",
+            "your program answered with error 14: it gave up, and the operation did not take effect",
         ),
         ErrorClass::new(
             ABSENT,
@@ -94,7 +94,7 @@ pub(crate) const ERRORS: ErrorTable<Option<i64>> = ErrorTable::new(
         ),
         ErrorClass::new(
             UNKNOWN,
-            "your program answered with an error code that the protocol does not define, so the call may have taken effect",
+            "your program answered with an error code that the protocol does not define, so the operation may have taken effect",
         ),
         ErrorClass::new(
             MALFORMED_ANSWER,
@@ -102,7 +102,7 @@ pub(crate) const ERRORS: ErrorTable<Option<i64>> = ErrorTable::new(
         ),
         ErrorClass::new(
             LOST,
-            "the connection to the simulated network ended, so the call may have taken effect",
+            "the connection to the simulated network ended, so the operation may have taken effect",
         ),
         ErrorClass::new(
             REFUSED,

@@ -18,7 +18,7 @@ pub(crate) const NOT_BEGUN: ErrorClass = ErrorClass::new(
 );
 pub(crate) const NOT_SENT: ErrorClass = ErrorClass::new(
     "not-sent",
-    "a client of a log had no connection or channel, so the call did not take effect; the client keeps its position and connects again",
+    "a client of a log had no connection or channel, so the operation did not take effect; the client keeps its position and connects again",
 );
 
 /// Every class of errors that the clients record.

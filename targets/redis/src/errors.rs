@@ -33,15 +33,15 @@ pub(crate) const NO_MAJORITY: ErrorClass = ErrorClass::new(
 );
 pub(crate) const NO_RESOURCE: ErrorClass = ErrorClass::new(
     "no-resource",
-    "a Redlock client could not connect to the server of the protected resource, so the call was not sent",
+    "a Redlock client could not connect to the server of the protected resource, so the operation was not sent",
 );
 pub(crate) const NOT_CONNECTED: ErrorClass = ErrorClass::new(
     "not-connected",
-    "a client of a log had no connection, so the call did not take effect; the client keeps its position and connects again",
+    "a client of a log had no connection, so the operation did not take effect; the client keeps its position and connects again",
 );
 pub(crate) const PARTLY_DONE: ErrorClass = ErrorClass::new(
     "partly-done",
-    "one command of the call failed, but others may have run, so a change may have taken effect",
+    "one command of the operation failed, but others may have run, so a change may have taken effect",
 );
 pub(crate) const STRANGE_ANSWER: ErrorClass = ErrorClass::new(
     "strange-answer",

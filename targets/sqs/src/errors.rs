@@ -85,7 +85,7 @@ const fn refused(name: &'static str, class: &'static str, source: &'static str) 
 
 pub(crate) const QUEUE_MISSING: ErrorClass = ErrorClass::new(
     "no-queue",
-    "the queue does not exist, as while a restarted server restores it, so the call did not take effect",
+    "the queue does not exist, as while a restarted server restores it, so the operation did not take effect",
 );
 pub(crate) const IN_FLIGHT: ErrorClass = ErrorClass::new(
     "in-flight",
@@ -100,11 +100,11 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     IN_FLIGHT,
     ErrorClass::new(
         "rejected",
-        "the server refused the request as invalid or unsupported, so the call did not take effect",
+        "the server refused the request as invalid or unsupported, so the operation did not take effect",
     ),
     ErrorClass::new(
         "too-many-requests",
-        "the server throttled the request, so the call did not take effect",
+        "the server throttled the request, so the operation did not take effect",
     ),
     ErrorClass::new(
         "redelivered",
@@ -112,7 +112,7 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
     ),
     ErrorClass::new(
         "permission-denied",
-        "the server refused the credentials or their permissions, so the call did not take effect",
+        "the server refused the credentials or their permissions, so the operation did not take effect",
     ),
     ErrorClass::new(
         "server-error",

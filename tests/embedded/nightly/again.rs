@@ -113,7 +113,7 @@ fn shrink_keeps_only_the_necessary_fault_out_of_four() {
     let calls = shell.path().join("least.jsonl");
     assert!(
         calls.is_file(),
-        "`shrink` must save the calls that prove the violation"
+        "`shrink` must save the operations that prove the violation"
     );
     shell
         .schism(&["check", "least.jsonl", "--workload", "register"])

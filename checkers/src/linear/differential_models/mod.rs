@@ -253,7 +253,7 @@ fn legal_calls_stay_legal_without_some_units<M: Object>(
             let rest: Vec<_> = (0..one.spans.len()).filter(|at| units.stays[*at]).collect();
             assert!(
                 legal(one, initial, |at| units.stays[at]),
-                "the calls {:#?} have no legal order, although the full list of calls has one: {:#?}",
+                "the operations {:#?} have no legal order, although the full list of operations has one: {:#?}",
                 rest.iter().map(|at| one.spans[*at]).collect::<Vec<_>>(),
                 one.spans
             );
@@ -262,7 +262,7 @@ fn legal_calls_stay_legal_without_some_units<M: Object>(
         let question = one.question(initial, |at| units.stays[at], until);
         assert!(
             brute::linearizable(&question.problem),
-            "the calls until event {until:?} have no legal order, although the full list of calls has one: {:#?}",
+            "the operations until event {until:?} have no legal order, although the full list of operations has one: {:#?}",
             one.spans
         );
     }
@@ -329,7 +329,7 @@ fn certificates_can_be_relied_on<M: Object>(
     twice.objects[order].calls.push(call);
     let refused = checker
         .verify(history, &twice)
-        .expect_err("a certificate with a repeated call is refused");
+        .expect_err("a certificate with a repeated operation is refused");
     assert!(matches!(refused, Refusal::Twice(_)), "{refused}");
     let mut fewer = read;
     let Placed::Call(index) = fewer.objects[order].calls.remove(place) else {
@@ -343,7 +343,7 @@ fn certificates_can_be_relied_on<M: Object>(
     if ended(index) {
         let refused = checker
             .verify(history, &fewer)
-            .expect_err("a certificate that omits an answered call is refused");
+            .expect_err("a certificate that omits an answered operation is refused");
         let why = matches!(refused, Refusal::Missing(_) | Refusal::Impossible(_));
         assert!(why, "{refused}");
     }

@@ -189,7 +189,7 @@ pub(super) fn ranked(calls: impl ExactSizeIterator<Item = (u32, u32)>) -> (Vec<I
     };
     let mut intervals = vec![never; calls.len()];
     for (i, (start, end)) in calls.enumerate() {
-        debug_assert!(start < end, "a call must start before it ends");
+        debug_assert!(start < end, "an operation must start before it ends");
         points.push((start, i as u32, false));
         if end != NEVER {
             points.push((end, i as u32, true));

@@ -118,7 +118,7 @@ impl Depth {
             node /= 2;
             above -= self.pending[node];
         }
-        unreachable!("the position after the history's last call is always uncovered")
+        unreachable!("the position after the history's last operation is always uncovered")
     }
 
     /// Returns the first uncovered position below this node. There must be such a position.

@@ -77,7 +77,7 @@ fn empty_is_wrong_if_some_value_is_always_present() {
         assert_eq!((pattern, values), (Pattern::NotEmpty, vec![1, 2]));
         assert_eq!(calls, [0, 1, 2, 3, 4]);
         assert!(
-            text.contains("at every moment of the call one of 1 and 2 was definitely present"),
+            text.contains("at every moment of the operation one of 1 and 2 was definitely present"),
             "{text}"
         );
     }

@@ -126,7 +126,7 @@ impl Violation {
         let others = list(&self.values[1..]);
         match (self.pattern, self.object) {
             (Pattern::FromNowhere, _) => {
-                format!("{first} was there, but no call could have {inserted} it.")
+                format!("{first} was there, but no operation could have {inserted} it.")
             }
             (Pattern::Twice, _) => format!("{first} was {inserted} once and {removed} twice."),
             (Pattern::TooEarly, Object::Set) => {
@@ -140,7 +140,7 @@ impl Violation {
                  nobody tried to {remove} it until later."
             ),
             (Pattern::NotEmpty, _) => format!(
-                "A {remove} found nothing, although at every moment of the call one of {} was definitely present.",
+                "A {remove} found nothing, although at every moment of the operation one of {} was definitely present.",
                 list(&self.values)
             ),
             (Pattern::WrongOrder, Object::Stack) => format!(
@@ -162,7 +162,7 @@ impl Violation {
                 list(&self.values)
             ),
             (Pattern::TooLate, _) => {
-                format!("{first} had been {removed}, but a later call still saw it.")
+                format!("{first} had been {removed}, but a later operation still saw it.")
             }
             (Pattern::SaidAbsent, _) => {
                 format!("{first} was reported absent although it was definitely present.")

@@ -216,7 +216,7 @@ impl Object<'_> {
         Cause {
             code: "budget/search".to_owned(),
             text: format!(
-                "the search stopped{} after finding a valid order for {} of {} calls",
+                "the search stopped{} after finding a valid order for {} of {} operations",
                 on_key(self.key),
                 search.ordered(),
                 self.ops.len(),
@@ -251,13 +251,13 @@ impl Object<'_> {
         ));
         if places.len() > 1 {
             text.push(format!(
-                "Before the first of these calls, the state was {}; from there, no order of them explains their answers, whatever \
-                 the other calls of that time did.",
+                "Before the first of these operations, the state was {}; from there, no order of them explains their answers, whatever \
+                 the other operations of that time did.",
                 listed(&search.states_before(from), rules),
             ));
         }
         Finding {
-            title: format!("no order explains the calls{on}"),
+            title: format!("no order explains the operations{on}"),
             property: "linearizable".to_owned(),
             explanation: text.join(" "),
             key: self.key.cloned(),

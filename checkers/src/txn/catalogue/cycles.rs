@@ -62,7 +62,7 @@ pub(super) fn entry(kind: CycleKind, tier: Tier, row: Row) -> Entry {
             "a transaction saw the effect of another transaction that began only after the reader had ended",
             "T1: r x → [1], ends · T2: append x 1",
             SI_REALTIME,
-            "a client that silently retries a call; answers attributed to the wrong call",
+            "a client that silently retries an operation; answers attributed to the wrong operation",
             CLOCKS,
         ),
         (GSingle, Plain) => row(

@@ -65,7 +65,7 @@ impl Line {
         request: &Request,
         within: Duration,
     ) -> io::Result<T> {
-        let ended = || io::Error::new(io::ErrorKind::BrokenPipe, "the resident has ended");
+        let ended = || io::Error::new(io::ErrorKind::BrokenPipe, "the agent has ended");
         let bytes = postcard::to_vec(request).map_err(io::Error::other)?;
         let (tell, told) = mpsc::channel();
         {

@@ -92,7 +92,7 @@ fn run(command: Command, is_hasty: bool) -> io::Result<Ran> {
         Some((deed, daemon)) => daemon::carry_out(&daemon, deed, is_hasty),
         None => {
             let argv = Command::script(LOGIN, command.argv).argv;
-            match Local::new(Node::new("the resident", "")).exec(&Command { argv, ..command }) {
+            match Local::new(Node::new("the agent", "")).exec(&Command { argv, ..command }) {
                 Ok(output) => output,
                 Err(control::Error::Deadline { .. }) => return Ok(None),
                 Err(error) => return Err(io::Error::other(error)),

@@ -100,7 +100,7 @@ fn strike(request: &Request, pieces: &[Piece]) -> Result<String, Failure> {
         format!(" and {more} more")
     };
     Ok(format!(
-        "{done} pieces, {bytes} bytes in total: {}{more}",
+        "{done} chunks, {bytes} bytes in total: {}{more}",
         places.join(" ")
     ))
 }

@@ -40,7 +40,7 @@ pub(super) fn undo(record: &Path) -> Result<String, Failure> {
     }
     record::remove(record)?;
     Ok(format!(
-        "{restored} pieces restored, {written} left alone because they had since been rewritten or removed"
+        "{restored} chunks restored, {written} left alone because they had since been rewritten or removed"
     ))
 }
 

@@ -91,7 +91,7 @@ impl Answer {
             let row = |index: &u32| {
                 rows.get(&Index(*index)).copied().ok_or_else(|| {
                     Failed::Output(format!(
-                        "the calls of {code} have {index}, which is the index of no line of the history"
+                        "the operations of {code} have {index}, which is the index of no line of the history"
                     ))
                 })
             };
@@ -121,7 +121,7 @@ impl Answer {
         if proof.len() > PROOF {
             let (all, half) = (proof.len(), PROOF / 2);
             explanation +=
-                &format!(" Of its {all} calls, the first and the last {half} are shown.");
+                &format!(" Of its {all} operations, the first and the last {half} are shown.");
             proof.drain(half..all - half);
         }
         let key = proof.first().and_then(|it| it.call.key());

@@ -128,7 +128,7 @@ impl Checker<Anything> for Unasked {
     }
 
     fn decides(&self) -> String {
-        "your own model allows the calls of each key".to_owned()
+        "your own model allows the operations of each key".to_owned()
     }
 
     fn limits(&self) -> &'static str {

@@ -109,7 +109,7 @@ impl Data {
                 format!("{node} keeps data in the folder {folder}, which no disk fault reaches: it wrote {file} during the workload")
             }
             Self::Nowhere => "no server wrote to its data directory during the workload, so no disk fault reaches the data".to_owned(),
-            Self::Unseen { why } => format!("it is not known whether the data is on the disk that was struck: {why}"),
+            Self::Unseen { why } => format!("it is not known whether the data is on the disk that was hit: {why}"),
         })
     }
 
@@ -130,7 +130,7 @@ impl Data {
             });
         judged.add(
             "data",
-            "the servers keep their data on the disks that were struck",
+            "the servers keep their data on the disks that were hit",
             verdict,
         );
     }

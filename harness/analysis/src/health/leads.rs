@@ -83,7 +83,7 @@ pub(super) fn judge(excuses: &Excuses<'_>, logs: &[NodeLog], judged: &mut Judged
     };
     judged.add(
         "logs",
-        "no log has a panic, a failed assertion or another lead",
+        "no log has a panic, a failed assertion or another suspicious line",
         verdict,
     );
 }
@@ -170,7 +170,10 @@ fn text(leads: &[Logged]) -> String {
     };
     let mut text: Vec<String> = leads.iter().take(QUOTED).map(quote).collect();
     if leads.len() > QUOTED {
-        text.push(format!("There are {} other leads.", leads.len() - QUOTED));
+        text.push(format!(
+            "There are {} other suspicious log lines.",
+            leads.len() - QUOTED
+        ));
     }
     text.join(" ")
 }

@@ -535,7 +535,7 @@ pub fn judge(run: &RunRecord) -> Judged {
         if struck.peek().is_some() && struck.all(|it| run.health.companions.contains(it)) {
             judged.warn(
                 "only-companions",
-                "the faults struck only companions, and no server that has clients".to_owned(),
+                "the faults hit only companions, and no server that has clients".to_owned(),
                 "run for longer, or also aim a fault at such a server",
             );
         }

@@ -248,7 +248,7 @@ impl Outcome {
         let names = Vec::from_iter(others.iter().map(|(name, _)| name.clone()));
         if !is_theirs && share(excuses, &others).is_lt() {
             let text = format!(
-                "{what}; the cause may be {}, whose failure is excused",
+                "{what}; the cause may be {}, whose failure is expected",
                 names.join(" and ")
             );
             self.doubt(

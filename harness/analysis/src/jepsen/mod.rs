@@ -99,10 +99,10 @@ impl Folder {
         Err(Failure::usage(match binary {
             Some(name) => format!(
                 "{at}: the history is only in {name}, and schism does not read Jepsen's binary format; \
-                 it needs history.edn, history.txt, or a {LOG} that lists the calls"
+                 it needs history.edn, history.txt, or a {LOG} that lists the operations"
             ),
             None => format!(
-                "{at}: the history is missing; schism needs history.edn, history.txt, or a {LOG} that lists the calls"
+                "{at}: the history is missing; schism needs history.edn, history.txt, or a {LOG} that lists the operations"
             ),
         }))
     }

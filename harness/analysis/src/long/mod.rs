@@ -178,9 +178,9 @@ fn flow<O: Codec>(
 fn warning(blind_spot: Option<String>) -> Cause {
     let mut text = match blind_spot {
         Some(blind) => {
-            format!("This run is long, so it was checked in stretches. That misses {blind}.")
+            format!("This run is long, so it was checked in windows. That misses {blind}.")
         }
-        None => "This run is long, so it was checked in stretches, which gives the same verdict."
+        None => "This run is long, so it was checked in windows, which gives the same verdict."
             .to_owned(),
     };
     text.push_str(" There may be more violations than the findings count. Medians and percentiles come from a sample, and so does the comparison of the nodes' final reads if they are many.");
@@ -210,7 +210,7 @@ pub(super) fn recount(coverage: &mut Verdict, stats: &mut Verdict, summary: &Sum
         })
         .collect();
     if let (Verdict::Unknown(cause), false) = (&mut *stats, never.is_empty()) {
-        cause.text = format!("no successful calls of: {}", never.join(", "));
+        cause.text = format!("no successful operations of: {}", never.join(", "));
     }
     if let Verdict::Pass(evidence) = stats {
         let counts = summary.stats().calls.iter().flat_map(|calls| {

@@ -8,7 +8,7 @@ use clap::{Args, Subcommand};
 #[derive(Debug, Subcommand)]
 pub enum AdapterCommand {
     /// Test whether results from this adapter can be trusted: twelve checks for a register, fewer for other workloads. Some
-    /// checks deliberately lose the answer to a call.
+    /// checks deliberately lose the answer to an operation.
     #[command(after_help = "\
 Examples:
     schism adapter test ./mydb.http.yaml                    starts a node with the file's `launch`,
@@ -19,7 +19,7 @@ Examples:
 
 Exits with 0 if the adapter's results can be trusted, with 1 if not, and with 4 if no node is available.")]
     Test(AdapterTestArgs),
-    /// Make one call, and show the request, the answer, the outcome, and the rule that decided the outcome.
+    /// Send one operation, and show the request, the answer, the outcome, and the rule that decided the outcome.
     #[command(after_help = "\
 Examples:
     schism adapter try ./mydb.http.yaml read key=1
@@ -28,7 +28,7 @@ Examples:
     schism adapter try ./mydb.yaml prepare accounts=8 --workload bank
     schism adapter try ./mydb.yaml transfer from=0 to=1 amount=5
     schism adapter try ./mydb.yaml txn 'value=[[\"append\",1,7],[\"r\",1,null]]'
-Calls share one key space: each call sees what earlier ones wrote.")]
+Operations share one key space: each operation sees what earlier ones wrote.")]
     Try(AdapterTryArgs),
 }
 
@@ -60,7 +60,7 @@ pub struct AdapterTestArgs {
     /// Workload to test. Default: all that the adapter serves, one after the other.
     #[arg(long, value_name = "NAME")]
     pub workload: Option<String>,
-    /// How long a call may take before its outcome counts as unknown.
+    /// How long an operation may take before its outcome counts as unknown.
     #[arg(long, value_name = "TIME", default_value = "5s")]
     pub op_timeout: String,
     /// Print the checks as JSON on standard output.
@@ -73,7 +73,7 @@ pub struct AdapterTestArgs {
 pub struct AdapterTryArgs {
     /// The adapter's file.
     pub file: PathBuf,
-    /// Function to call, such as read, write, transfer or txn. The special call `prepare` takes the workload's settings as arguments.
+    /// Function to call, such as read, write, transfer or txn. The special operation `prepare` takes the workload's settings as arguments.
     #[arg(value_name = "CALL")]
     pub call: String,
     /// Arguments: key=1, value=93 (in JSON), or the members of a value, such as from=0 to=1 amount=5.

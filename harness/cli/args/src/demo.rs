@@ -41,7 +41,7 @@ pub struct DemoArgs {
 /// An idea that `schism demo` shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Topic {
-    /// A call whose answer is lost may or may not have happened, and its client cannot know.
+    /// An operation whose answer is lost may or may not have happened, and its client cannot know.
     TwoGenerals,
     /// During a network partition, both sides accept writes, but only one side's writes survive.
     SplitBrain,

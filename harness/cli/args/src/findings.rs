@@ -54,7 +54,7 @@ pub struct ReproArgs {
 Repeats the run with fewer and fewer faults: first without those that were not active at the \
     violation, then with half of them, then with one fewer each time. After that it tries weaker faults, and removes the server's settings, keys and clients. \
     A smaller run is kept if it shows the violation at least half as often as the whole run. At the end \
-    it selects the calls that prove the violation.
+    it selects the operations that prove the violation.
 
 The result is a configuration for `schism repro` and `schism run`. Ctrl-C stops, and keeps the \
     smallest one found so far. Exits with 1 if there is a result, and with 3 if even the whole run did \

@@ -32,7 +32,7 @@ const GROUPS: [(&str, &[(&str, &str)]); 6] = [
     (
         "Work on a finding",
         &[
-            ("show", "Show a run, a finding or a call"),
+            ("show", "Show a run, a finding or an operation"),
             ("explain", "Explain a code, such as stale-read"),
             (
                 "repro",

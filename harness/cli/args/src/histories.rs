@@ -20,7 +20,7 @@ Examples:
     schism check etcd.log --model cas-register --initial nil --nil value")]
 pub struct CheckArgs {
     /// Runs (id, unique prefix, path, latest, latest-fail, -1, -2 …) or history files: schism's journal, Jepsen's EDN,
-    /// log or JSON, Plume's text, or a record for each call in CSV or JSON. Compressed files are unpacked; - reads standard input.
+    /// log or JSON, Plume's text, or a record for each operation in CSV or JSON. Compressed files are unpacked; - reads standard input.
     /// A folder of Jepsen or Maelstrom stands for all runs in it, and a folder with a file for each client for one history.
     #[arg(
         required_unless_present_any = ["model", "workload"],
@@ -54,7 +54,7 @@ pub struct CheckArgs {
     /// Stop checking after this time, such as 30s or 5m. A file that has no verdict by then gets 'unknown'.
     #[arg(long, value_name = "TIME", value_parser = crate::runs::age, conflicts_with_all = ["certify", "verify", "minimal"], help_heading = "Files")]
     pub time_limit: Option<crate::runs::Age>,
-    /// Show this finding with every call of its proof.
+    /// Show this finding with every operation of its proof.
     #[arg(
         long,
         value_name = "N",
@@ -62,7 +62,7 @@ pub struct CheckArgs {
         help_heading = "Output"
     )]
     pub finding: Option<usize>,
-    /// Write only the calls of the finding chosen with --finding to a file, and check that they still show the violation.
+    /// Write only the operations of the finding chosen with --finding to a file, and check that they still show the violation.
     #[arg(
         long,
         value_name = "FILE",
@@ -81,10 +81,10 @@ pub struct CheckArgs {
         help_heading = "Output"
     )]
     pub html: Option<PathBuf>,
-    /// If the history is linearizable, write the order of calls that proves it to FILE.cert.json.
+    /// If the history is linearizable, write the order of operations that proves it to FILE.cert.json.
     #[arg(long, help_heading = "Output")]
     pub certify: bool,
-    /// Instead of checking, replay the order of calls in a certificate.
+    /// Instead of checking, replay the order of operations in a certificate.
     #[arg(
         long,
         value_name = "CERT",
@@ -113,7 +113,7 @@ pub struct ReadingArgs {
     /// Workload that the files record. Default: detected from the files.
     #[arg(long, value_name = "WORKLOAD")]
     pub workload: Option<String>,
-    /// Initial value of registers and counters; with 'unknown', each may hold any value. Default: what the first calls find.
+    /// Initial value of registers and counters; with 'unknown', each may hold any value. Default: what the first operations find.
     #[arg(long, value_name = "nil|unknown|VALUE", allow_negative_numbers = true)]
     pub initial: Option<Initial>,
     /// Meaning of a read that returned nil.

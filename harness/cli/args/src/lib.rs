@@ -166,7 +166,7 @@ pub enum Command {
     Lab(LabArgs),
     /// Create a folder for testing your own database: adapter, schism.yaml and nightly workflow.
     New(NewArgs),
-    /// Try the adapter of your own database: make one call, or test whether it reports outcomes correctly.
+    /// Try the adapter of your own database: send one operation, or test whether it reports outcomes correctly.
     Adapter {
         /// The subcommand.
         #[command(subcommand)]
@@ -178,11 +178,11 @@ pub enum Command {
     Doctor(DoctorArgs),
     /// List runs, faults, cases, workloads, checkers, adapters or targets.
     List(ListArgs),
-    /// Show the result of a run, one of its findings, or one of its calls.
+    /// Show the result of a run, one of its findings, or one of its operations.
     Show(ShowArgs),
     /// Repeat a run with the same faults, and report how often the violation appears again.
     Repro(ReproArgs),
-    /// Find the fewest faults, keys, clients and calls that still show a run's violation.
+    /// Find the fewest faults, keys, clients and operations that still show a run's violation.
     Shrink(ShrinkArgs),
     /// Regenerate the reports of runs (report.html, summary.md, junit.xml) without checking the history.
     Report(ReportArgs),

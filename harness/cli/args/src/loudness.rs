@@ -10,7 +10,7 @@ pub enum Loudness {
     Usual,
     /// The usual output, plus a permanent line for each phase of the run, and the error output of adapter programs (`-v`).
     Verbose,
-    /// Every call is shown, too (`-vv`).
+    /// Every operation is shown, too (`-vv`).
     Everything,
 }
 

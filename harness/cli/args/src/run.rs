@@ -22,7 +22,7 @@ pub(super) const HELP: Help = Help {
         ("workload", "Such as register; see `schism list workloads`"),
         ("faults", "What the nemesis does, such as partition,kill"),
         ("time", "How long clients and faults run"),
-        ("rate", "Calls to start per second, such as 1000/s"),
+        ("rate", "Operations to start per second, such as 1000/s"),
         ("set", "Set any value, such as target.version=3.5"),
         ("seed", "Repeat the decisions of an earlier run"),
         ("repeat", "Run N times, with different seeds"),
@@ -42,7 +42,7 @@ Examples:
     schism run nightly.yaml -E 'workload(register) & !fault(kill)' --shard 2/4 --budget 5h
     schism run nightly.yaml 'register-*/partition' --until-fail
     schism run --resume latest",
-    description: "Clients call the system while the nemesis injects faults. Checkers then compare the history of the calls with what \
+    description: "Clients call the system while the nemesis injects faults. Checkers then compare the history of the operations with what \
         the system promises. To let schism choose the workloads and faults, use `schism hunt`.",
 };
 
@@ -141,7 +141,7 @@ pub struct RunArgs {
     /// Values to write to a key: all distinct (checked faster, finds more), or drawn from a small set.
     #[arg(long, value_name = "distinct|small", help_heading = "Workload")]
     pub values: Option<String>,
-    /// Calls to start per second, such as 1000/s.
+    /// Operations to start per second, such as 1000/s.
     #[arg(long, value_name = "RATE", help_heading = "Workload")]
     pub rate: Option<String>,
     /// Number of clients, or `4n` for four per node.
@@ -150,7 +150,7 @@ pub struct RunArgs {
     /// How long clients and faults run.
     #[arg(long, value_name = "TIME", help_heading = "Workload")]
     pub time: Option<String>,
-    /// How long a call may take before its outcome counts as unknown.
+    /// How long an operation may take before its outcome counts as unknown.
     #[arg(long, value_name = "TIME", help_heading = "Workload")]
     pub op_timeout: Option<String>,
     /// Stop the clients at the first violation seen while they run, then heal and do the final reads.
@@ -206,7 +206,7 @@ pub struct RunArgs {
     /// Print only findings and the last line.
     #[arg(long, short, help_heading = "Output")]
     pub quiet: bool,
-    /// Keep each phase on screen and show the standard error of an adapter's program; -vv also shows every call.
+    /// Keep each phase on screen and show the standard error of an adapter's program; -vv also shows every operation.
     #[arg(
         long,
         short,

@@ -19,7 +19,7 @@ pub struct ListArgs {
     /// What to list.
     #[arg(value_enum, default_value_t)]
     pub what: Listed,
-    /// For targets: one target, to see its admin operations (chores) and tiny values too. For faults: a target or a configuration file, to see
+    /// For targets: one target, to see its admin operations and tiny values too. For faults: a target or a configuration file, to see
     /// which faults it supports. For cases: the configuration file. Default: ./schism.yaml.
     pub target: Option<String>,
     /// For faults: create a lab of N nodes for the test, or use the lab with this name.
@@ -78,10 +78,10 @@ pub enum Listed {
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
     schism show                         the newest run
-    schism show latest-fail/1           its first finding, with every call of the proof
-    schism show latest-fail/op/27413    one call of a proof: its time, its node, the active faults")]
+    schism show latest-fail/1           its first finding, with every operation of the proof
+    schism show latest-fail/op/27413    one operation of a proof: its time, its node, the active faults")]
 pub struct ShowArgs {
-    /// A run; RUN/1 for its first finding; or RUN/op/N for the call with this number in a proof. Of several workloads, name
+    /// A run; RUN/1 for its first finding; or RUN/op/N for the operation with this number in a proof. Of several workloads, name
     /// one: RUN/op/watch/N.
     #[arg(default_value = "latest", allow_hyphen_values = true)]
     pub what: String,

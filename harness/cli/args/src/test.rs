@@ -75,7 +75,7 @@ pub struct TestArgs {
     /// How long clients and faults run, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = value_parser!(u32).range(1..), help_heading = "Workload")]
     pub time_limit: u32,
-    /// Calls to start per second. With 0, the nodes run without calls until the final reads.
+    /// Operations to start per second. With 0, the nodes run without operations until the final reads.
     #[arg(
         long,
         value_name = "RATE",
@@ -103,7 +103,7 @@ pub struct TestArgs {
         help_heading = "Workload"
     )]
     pub consistency_models: String,
-    /// Share of the calls that must succeed: a number from 0 to 1, or total.
+    /// Share of the operations that must succeed: a number from 0 to 1, or total.
     #[arg(long, value_name = "SHARE", help_heading = "Workload")]
     pub availability: Option<String>,
     /// Run the test up to N times, until it fails.

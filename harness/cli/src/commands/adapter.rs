@@ -409,7 +409,7 @@ fn check(
     // judge all of its calls.
     let unsure = |(_, c): &(_, Checked)| c.name == "lie drill" && c.mark == Mark::Advice;
     let as_far = match all.iter().any(unsure) {
-        true => ", but some calls could not be judged",
+        true => ", but some operations could not be judged",
         false => "",
     };
     let untested = all
@@ -418,7 +418,7 @@ fn check(
     terminal.print(&match (bad, untested.count()) {
         (0, 0) => format!("\n{}: all {looked} checks passed{as_far}\n", file.name),
         (0, untested) => format!(
-            "\n{}: {looked} checks passed{as_far}, {untested} not tested: see for yourself that a call whose answer is lost is \
+            "\n{}: {looked} checks passed{as_far}, {untested} not tested: see for yourself that an operation whose answer is lost is \
              reported as info, and is not sent again\n",
             file.name
         ),
@@ -527,7 +527,7 @@ fn attempt(args: &AdapterTryArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     let (file, at) = with_options(&args.file, &args.set, args.at.as_deref())?;
     if let Some(client) = file.client() {
         return Err(Failure::usage(format!(
-            "{} uses schism's own client for {}, so it has no calls to try; use `schism adapter test`",
+            "{} uses schism's own client for {}, so it has no operations to try; use `schism adapter test`",
             file.name, client.name
         )));
     }
@@ -577,7 +577,7 @@ fn attempt(args: &AdapterTryArgs, terminal: &Terminal) -> Result<Exit, Failure> 
         match tokio::time::timeout(PATIENCE, asked).await {
             Ok(asked) => asked.map(Some).map_err(Failure::usage),
             Err(_) => Err(Failure::infrastructure(format!(
-                "no answer within {PATIENCE:?}; a run would record this call as info"
+                "no answer within {PATIENCE:?}; a run would record this operation as info"
             ))),
         }
     });
@@ -592,8 +592,8 @@ fn attempt(args: &AdapterTryArgs, terminal: &Terminal) -> Result<Exit, Failure> 
         Outcome::Ok(Value::Null) if args.call == "read" => "ok, absent".to_owned(),
         Outcome::Ok(Value::Null) => "ok".to_owned(),
         Outcome::Ok(value) => format!("ok {value}"),
-        Outcome::Fail(why) => format!("fail: the call did not take effect ({why})"),
-        Outcome::Info(why) => format!("info: the call may have taken effect ({why})"),
+        Outcome::Fail(why) => format!("fail: the operation did not take effect ({why})"),
+        Outcome::Info(why) => format!("info: the operation may have taken effect ({why})"),
     };
     for (name, text) in [
         ("request", &asked.request),
@@ -650,7 +650,7 @@ fn meant(
         });
         let all: Vec<_> = all.collect();
         Failure::usage(format!(
-            "no call {:?}; available: {}\n{HOW_TO_DECLARE}",
+            "no operation {:?}; available: {}\n{HOW_TO_DECLARE}",
             args.call,
             all.join(", ")
         ))

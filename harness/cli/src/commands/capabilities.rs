@@ -116,7 +116,7 @@ impl Capabilities {
             ("own binaries", has(self.binaries)),
             ("any setting", has(self.settings)),
             ("tiny values", count(self.tiny.len())),
-            ("chores", count(self.chores.len())),
+            ("admin operations", count(self.chores.len())),
             ("move-leader", has(self.move_leader)),
             ("membership", has(self.membership)),
             ("upgrade", has(self.upgrade)),
@@ -183,7 +183,7 @@ mod tests {
         {
             page.push_str(&format!("\n## {name}\n"));
             if let Some(chores) = can.chores() {
-                page.push_str(&format!("\nChores: {chores}.\n"));
+                page.push_str(&format!("\nAdmin operations: {chores}.\n"));
             }
             if !can.tiny.is_empty() {
                 page.push_str("\n| setting | tiny value | makes common |\n|---|---|---|\n");

@@ -32,7 +32,9 @@ pub(super) fn certify(path: &Path, judged: &Judged, reading: &Reading) -> Result
     } = judged;
     let ask = asking(subject, &Reading::default())?;
     let Some(certificate) = history.certify(&ask)? else {
-        return Ok("no certificate written: no valid order of the calls was found\n".to_owned());
+        return Ok(
+            "no certificate written: no valid order of the operations was found\n".to_owned(),
+        );
     };
     let to = format!("{at}.cert.json");
     let text = serde_json::to_string(&certificate).expect("a certificate is serializable");
@@ -47,7 +49,7 @@ pub(super) fn certify(path: &Path, judged: &Judged, reading: &Reading) -> Result
     argv.extend(["--verify".to_owned(), to.clone()]);
     let command = shlex::try_join(argv.iter().map(String::as_str)).unwrap_or_default();
     Ok(format!(
-        "wrote {to} with an order of {calls} calls; to replay it: {command}\n"
+        "wrote {to} with an order of {calls} operations; to replay it: {command}\n"
     ))
 }
 
@@ -82,7 +84,7 @@ pub(super) fn verify(
         Some(refusal) => format!("{at} proves nothing: {refusal}"),
     };
     terminal.print(&format!(
-        "{}  {}  {}, linearizable  {} calls  {}\n",
+        "{}  {}  {}, linearizable  {} operations  {}\n",
         terminal.verdict(word).trim_end(),
         reports::escape::inert(&path.display().to_string(), 200),
         subject.name,

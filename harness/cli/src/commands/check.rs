@@ -336,7 +336,7 @@ pub(super) fn described(what: &str, report: &Report, width: usize) -> String {
         ([first, rest @ ..], _) => format!("{} (+{} more)", first.finding.title, rest.len()),
     };
     format!(
-        "{:<width$}  {}, {}  {} calls  {about}\n",
+        "{:<width$}  {}, {}  {} operations  {about}\n",
         reports::escape::inert(what, 200),
         report.meta.workload,
         report.meta.expectation,

@@ -183,7 +183,7 @@ impl Source {
         let command = command.ok().filter(|_| output.is_file());
         let judged = command.map_or_else(String::new, |c| format!("; to check it: {c}"));
         let calls = self.history.calls();
-        terminal.say(&format!("{name}: {calls} calls{judged}\n"));
+        terminal.say(&format!("{name}: {calls} operations{judged}\n"));
         Ok(Exit::Pass)
     }
 }

@@ -78,7 +78,7 @@ fn as_text(looked: Option<&Looked>) -> String {
         }
         if refusals.is_empty() {
             page.push_str(&format!(
-                "    needs: {}\n    verified by: {}\n    healed by: {}\n    excuses: {}\n",
+                "    needs: {}\n    verified by: {}\n    healed by: {}\n    explains: {}\n",
                 about.needs,
                 about.verified,
                 about.healed,

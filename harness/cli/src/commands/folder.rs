@@ -43,7 +43,7 @@ pub(super) fn judge(
     };
     let mut hints = Hints::of(folder);
     if history.interrupted {
-        hints.warn("the run did not finish; the calls in its log are checked".to_owned());
+        hints.warn("the run did not finish; the operations in its log are checked".to_owned());
     }
     let subject = match told {
         Some(subject) => subject,
@@ -122,7 +122,7 @@ fn violations(report: &Report) -> u64 {
 }
 
 /// The reason why a run without calls has no verdict.
-pub(super) const NO_CALLS: &str = "the run recorded no calls, so there is nothing to check";
+pub(super) const NO_CALLS: &str = "the run recorded no operations, so there is nothing to check";
 
 /// Returns a sentence that compares schism's verdict with the one in `results.edn`.
 pub(super) fn compared(results: &Results, report: &Report) -> String {

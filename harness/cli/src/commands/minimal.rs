@@ -43,7 +43,7 @@ pub(super) fn minimal(
             false => "its evidence comes from the nodes",
         };
         return Err(Failure::usage(format!(
-            "finding {number} ({}) has no calls to write, because {why}",
+            "finding {number} ({}) has no operations to write, because {why}",
             found.finding.code
         )));
     }
@@ -57,13 +57,13 @@ pub(super) fn minimal(
     analysis::save(&*part, Notation::Journal, to)?;
     if is_own {
         let to = to.display();
-        terminal.say(&format!("{to} has the calls that your checker names; whether they alone show the violation is up to it\n"));
+        terminal.say(&format!("{to} has the operations that your checker names; whether they alone show the violation is up to it\n"));
         return Ok(());
     }
     if subject.kept_model().is_some() && args.is_some_and(|it| !it.trust) {
         let to = to.display();
         terminal.say(&format!(
-            "{to} has the calls of the finding; with --trust, the run's model checks them again\n"
+            "{to} has the operations of the finding; with --trust, the run's model checks them again\n"
         ));
         return Ok(());
     }
@@ -116,13 +116,13 @@ pub(super) fn minimal(
     if shown().any(|finding| finding.code == found.code) {
         let is_new = |code: &&str| report.findings.iter().all(|it| it.finding.code != *code);
         if let Some(code) = shown().map(|it| it.code.as_str()).find(is_new) {
-            terminal.say(&format!("these calls show {}; the whole history has no {code}, so that may come from leaving out the other calls\n", found.code));
+            terminal.say(&format!("these operations show {}; the whole history has no {code}, so that may come from leaving out the other operations\n", found.code));
         }
         return Ok(());
     }
     if shown().any(|finding| finding.property == found.property) {
         terminal.say(&format!(
-            "these calls alone still show a violation, but other calls are needed to identify it as {}\n",
+            "these operations alone still show a violation, but other operations are needed to identify it as {}\n",
             found.code
         ));
         return Ok(());
@@ -131,7 +131,7 @@ pub(super) fn minimal(
         true => (Exit::Bug, "please report this as a bug in schism"),
         false => (
             Exit::Unknown,
-            "the proof needs more calls than the finding lists",
+            "the proof needs more operations than the finding lists",
         ),
     };
     let code = &found.code;

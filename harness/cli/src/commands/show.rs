@@ -37,7 +37,7 @@ pub(crate) fn show(args: &ShowArgs, terminal: &Terminal) -> Result<Exit, Failure
             place = together::place(dir.path(), &meta, workload)?;
         } else if meta.workloads.len() > 1 {
             return Err(Failure::usage(format!(
-                "{run} has several workloads, each with its own calls; name one: schism show {run}/op/WORKLOAD/{number}"
+                "{run} has several workloads, each with its own operations; name one: schism show {run}/op/WORKLOAD/{number}"
             )));
         }
     }
@@ -128,7 +128,7 @@ fn part(what: &str) -> Result<(&str, Part<'_>), Failure> {
         return match digits.parse() {
             Ok(number) => Ok((run, Part::Op(workload, number))),
             Err(_) => Err(Failure::usage(format!(
-                "{number:?} is not the number of a call; the numbers are in the first column of a finding's proof: schism show {run}/1"
+                "{number:?} is not the number of an operation; the numbers are in the first column of a finding's proof: schism show {run}/1"
             ))),
         };
     }

@@ -102,7 +102,7 @@ fn publish(best: &Best, to: Option<&Path>, terminal: &Terminal) -> Result<(), Fa
     let config = best.replay.config()?;
     let (time, lines) = match best.replay.story() {
         Some(steps) => (
-            "a story".to_owned(),
+            "a scenario".to_owned(),
             steps.iter().map(|step| format!("  {step}\n")).collect(),
         ),
         None => (

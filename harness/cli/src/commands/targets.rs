@@ -142,7 +142,7 @@ fn as_text(known: &[Known], lacking: &[&str]) -> String {
             settings.map(|(name, usual, about)| format!("{name}={usual}: {about}")),
         ));
         if is_alone {
-            page.push_str(&rows("chores", can.chores()));
+            page.push_str(&rows("admin", can.chores()));
             page.push_str(&rows("tiny", can.tiny()));
         }
     }
@@ -156,7 +156,7 @@ fn as_text(known: &[Known], lacking: &[&str]) -> String {
         "\nIn parentheses: the consistency level that the target promises with default settings. It is checked unless --expect \
          names another.\n\
          Tried: the runs against the real system that docs/reference/track-record.md lists.\n\
-         To see the chores and the tiny values of a target: schism list targets TARGET\n\
+         To see the admin operations and the tiny values of a target: schism list targets TARGET\n\
          To test your own system: schism new. To list all faults of a target: schism list faults TARGET --lab 3\n",
     );
     page

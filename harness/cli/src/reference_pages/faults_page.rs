@@ -108,7 +108,7 @@ impl Source {
         let (file, options) = found.unwrap_or_else(|| panic!("{kind} has no struct"));
         let about = kind.about();
         let mut text = format!(
-            "\n## {kind}\n\n{}{}\n\n- **Needs:** {}.\n- **Verified:** {}.\n- **Healed:** {}.\n- **Excuses:** {}.\n\n\
+            "\n## {kind}\n\n{}{}\n\n- **Needs:** {}.\n- **Verified:** {}.\n- **Healed:** {}.\n- **Explains:** {}.\n\n\
              | option | value | meaning |\n|---|---|---|\n",
             comment(&options.attrs),
             other_names(kind).map_or(String::new(), |it| format!(" Also called {it}.")),

@@ -8,12 +8,12 @@ use workloads::{Settings as _, Workload};
 use super::generated::assert_page;
 
 const HEAD: &str = "\
-The calls and settings of every workload. [The guide](../guides/workloads.md) says which one to run, and
-[Your database](../guides/adapters.md) how an adapter gets the calls.
+The operations and settings of every workload. [The guide](../guides/workloads.md) says which one to run, and
+[Your database](../guides/adapters.md) how an adapter gets the operations.
 
-A call has a function `f`, and may have a `key` and a `value`. The tables show an example of each, in the JSON of an adapter's program
+An operation has a function `f`, and may have a `key` and a `value`. The tables show an example of each, in the JSON of an adapter's program
 and of `history.jsonl`. An empty cell means that the field is missing or null. Settings go under `workloads.NAME`, and an adapter gets
-them as the value of its first call, `prepare`. The first level under `--expect` is the default, unless the target promises another.
+them as the value of its first operation, `prepare`. The first level under `--expect` is the default, unless the target promises another.
 
 Each workload is tested on a simulated system that is sabotaged, in mid-run and at the end: all its data is gone, or the oldest, the
 newest or one element; it goes back to an earlier state; it applies a write twice, or acknowledges writes and drops them; one key, queue or

@@ -89,7 +89,7 @@ impl Codec for Op {
         let known = FUNCTIONS.iter().position(|it| *it == f);
         known.map(|at| Call::ALL[at]).ok_or_else(|| {
             format!(
-                "a command has no call {f:?}; it has {}",
+                "a command has no operation {f:?}; it has {}",
                 FUNCTIONS.join(", ")
             )
         })

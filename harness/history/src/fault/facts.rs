@@ -87,7 +87,7 @@ pub enum Trouble {
     ReadOnly,
     /// All operations are slow.
     Slow,
-    /// One change fails with EIO: the one at the fault's moment, or else the next one. If that is a sync, a second sync succeeds without
+    /// One change fails with EIO: the one at the fault's trigger point, or else the next one. If that is a sync, a second sync succeeds without
     /// the data, as on Linux.
     OneError,
     /// One change hangs until the fault is healed, while the rest of the process runs. It is chosen as for `OneError`.

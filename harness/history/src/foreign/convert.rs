@@ -435,7 +435,7 @@ impl<O: Operation> Builder<O> {
             && self.pairing.began(process).is_some_and(before)
         {
             return Err(wrong(
-                "this call ended before a call that the lines put wholly before it: if one clock gave all times, give --order times to sort by them; if the lines are in order, give --order lines".to_owned(),
+                "this operation ended before an operation that the lines put wholly before it: if one clock gave all times, give --order times to sort by them; if the lines are in order, give --order lines".to_owned(),
             ));
         }
         Ok(())

@@ -183,12 +183,14 @@ impl Layout {
         let renamed = [(&self.key, "key"), (&self.process, "process")];
         let renamed = renamed.into_iter().filter_map(|(name, what)| {
             let name = quoted(name.as_ref()?);
-            Some(format!("assumed: the field {name} is the {what} of a call"))
+            Some(format!(
+                "assumed: the field {name} is the {what} of an operation"
+            ))
         });
         let ignored = self.possible_keys.iter().map(|name| {
             let name = quoted(name);
             format!(
-                "the field {name} is left out; if it is the key of a call, rename it to \"key\""
+                "the field {name} is left out; if it is the key of an operation, rename it to \"key\""
             )
         });
         let repaired = self.repair.map(|repair| repair.remark().to_owned());

@@ -91,7 +91,7 @@ impl Format {
 pub enum Kind {
     /// The call was made.
     Invoke,
-    /// The call took effect.
+    /// The operation took effect.
     Ok,
     /// The call did not take effect.
     Fail,
@@ -192,10 +192,10 @@ pub struct Foreign {
 }
 
 /// The refusal of an op without a type.
-const NO_TYPE: &str = "this op has no type; write two ops for each call: one of the type invoke when it begins, and one of the type ok, fail or info when it ends, as in {:process 0, :type :invoke, :f :write, :value 3}";
+const NO_TYPE: &str = "this op has no type; write two ops for each operation: one of the type invoke when it begins, and one of the type ok, fail or info when it ends, as in {:process 0, :type :invoke, :f :write, :value 3}";
 
 /// Histories that are read, for a message about one that is not.
-const EXAMPLES: &str = r#"write a record for each call, as CSV:
+const EXAMPLES: &str = r#"write a record for each operation, as CSV:
     client,op,key,value,start_us,end_us,status
     0,set,x,3,100,250,ok
     1,get,x,3,300,420,ok

@@ -307,7 +307,8 @@ impl<R: Read> Reader<R> {
             if self.needs_sorting && self.order == Some(Order::Lines) {
                 return Err(ForeignError::Wrong {
                     place: self.place,
-                    reason: "only the times can order these calls; leave out --order lines".into(),
+                    reason: "only the times can order these operations; leave out --order lines"
+                        .into(),
                 });
             }
             let mut ops = parts::ops(std::mem::take(&mut self.parts))?;

@@ -233,7 +233,7 @@ pub(crate) fn usual_pair(json: &str) -> Option<(i64, i64)> {
 fn has_key(has: bool, keyed: &mut Option<bool>) -> Result<(), String> {
     match *keyed.get_or_insert(has) == has {
         true => Ok(()),
-        false => Err("some calls have a key and others have none".to_owned()),
+        false => Err("some operations have a key and others have none".to_owned()),
     }
 }
 

@@ -26,10 +26,10 @@ impl Repair {
     pub(super) fn remark(self) -> &'static str {
         match self {
             Self::Invocations { .. } => {
-                "the file has only completions: a call may have begun at any time after the previous call of its process"
+                "the file has only completions: an operation may have begun at any time after the previous operation of its process"
             }
             Self::Processes => {
-                "the file names no processes: a completion belongs to the open call with the same function and value"
+                "the file names no processes: a completion belongs to the open operation with the same function and value"
             }
         }
     }
@@ -115,7 +115,7 @@ fn with_processes(ops: Vec<Foreign>) -> Result<Vec<Placed>, ForeignError> {
             }
             let Some((&oldest, others)) = fitting.split_first() else {
                 return Err(op.wrong(
-                    "this op has no process, and it is not clear which call it completes"
+                    "this op has no process, and it is not clear which operation it completes"
                         .to_owned(),
                 ));
             };

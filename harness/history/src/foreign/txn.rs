@@ -278,7 +278,7 @@ fn as_many(call: &TxnCall, steps: usize) -> Result<(), String> {
 
 fn another(at: usize) -> String {
     format!(
-        "step {} of the transaction differs between the call and its completion",
+        "step {} of the transaction differs between the operation and its completion",
         at + 1
     )
 }

@@ -165,7 +165,7 @@ mod tests {
         );
         assert_eq!(
             refused::<Bank>("rob", None),
-            "a bank has no call \"rob\"; it has read and transfer"
+            "a bank has no operation \"rob\"; it has read and transfer"
         );
     }
 }

@@ -106,7 +106,7 @@ mod tests {
         there_and_back::<Consensus>(&call(ConsensusOp::Learn), &ConsensusReturn::Decided(None));
         assert_eq!(
             refused::<Consensus>("vote", None),
-            "a decision has no call \"vote\"; it has propose and learn"
+            "a decision has no operation \"vote\"; it has propose and learn"
         );
     }
 }

@@ -120,7 +120,7 @@ mod tests {
         there_and_back::<Documents>(&call(DocumentsOp::StrongRead), &rows);
         assert_eq!(
             refused::<Documents>("drop", None),
-            "a collection of documents has no call \"drop\"; it has write, read, refresh and strong-read"
+            "a collection of documents has no operation \"drop\"; it has write, read, refresh and strong-read"
         );
     }
 }

@@ -84,7 +84,7 @@ mod tests {
         assert_eq!(whole, Ok(EchoReturn("a".to_owned())));
         assert_eq!(
             refused::<Echo>("shout", None),
-            "an echo has no call \"shout\"; it has echo"
+            "an echo has no operation \"shout\"; it has echo"
         );
     }
 }

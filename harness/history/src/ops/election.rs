@@ -79,7 +79,7 @@ mod tests {
         }
         assert_eq!(
             refused::<Election>("vote", None),
-            "an election has no call \"vote\"; it has leader"
+            "an election has no operation \"vote\"; it has leader"
         );
     }
 }

@@ -55,7 +55,7 @@ pub(super) fn sorted(value: &RawValue) -> String {
 
 /// Returns the error message for an unknown function `f`. `what` names the kind of object, and `has` lists its functions.
 pub(super) fn unknown(what: &str, f: &str, has: &str) -> String {
-    format!("{what} has no call {f:?}; it has {has}")
+    format!("{what} has no operation {f:?}; it has {has}")
 }
 
 /// Converts the name of a field in a JSON object to a key. JSON writes even an integer key as a string, so a name that looks like
@@ -98,6 +98,6 @@ pub(super) mod tests {
     /// Returns the error message for a call that cannot be read.
     pub(in crate::ops) fn refused<O: Codec>(f: &str, value: Option<&str>) -> String {
         let value = raw(value.map(str::to_owned));
-        O::decode_call(f, None, value.as_deref()).expect_err("not a call")
+        O::decode_call(f, None, value.as_deref()).expect_err("not an operation")
     }
 }

@@ -116,7 +116,7 @@ mod tests {
         there_and_back::<Lock>(&call(LockOp::Release), &LockReturn::Done);
         assert_eq!(
             refused::<Lock>("steal", None),
-            "a lock has no call \"steal\"; it has acquire and release"
+            "a lock has no operation \"steal\"; it has acquire and release"
         );
     }
 }

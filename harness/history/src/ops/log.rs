@@ -188,7 +188,7 @@ impl Codec for Log {
         if parts.len() != asked.len() {
             let (had, came) = (asked.len(), parts.len());
             return Err(format!(
-                "the call has {had} steps, but its completion has {came}"
+                "the operation has {had} steps, but its completion has {came}"
             ));
         }
         let both = asked.iter().zip(&parts);
@@ -287,7 +287,7 @@ type Pair = (Option<i64>, i64);
 
 fn seen(asked: &LogStep, part: &[&RawValue]) -> Result<LogSeen, String> {
     let words: Vec<&str> = part.iter().map(|word| word.get()).collect();
-    let another = || "a step differs between the call and its completion".to_owned();
+    let another = || "a step differs between the operation and its completion".to_owned();
     match (asked, &words[..]) {
         (LogStep::Poll, [r#""poll""#]) => Ok(LogSeen::Polled(Vec::new())),
         (LogStep::Poll, [r#""poll""#, came]) => {
@@ -480,11 +480,11 @@ mod tests {
         );
         assert_eq!(
             back("[]"),
-            Err("the call has 1 steps, but its completion has 0".to_owned())
+            Err("the operation has 1 steps, but its completion has 0".to_owned())
         );
         assert_eq!(
             back(r#"[["send",1,[0,3]]]"#),
-            Err("a step differs between the call and its completion".to_owned())
+            Err("a step differs between the operation and its completion".to_owned())
         );
         assert_eq!(
             refused::<Log>("send", Some(r#"[["put",1]]"#)),

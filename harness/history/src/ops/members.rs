@@ -113,7 +113,7 @@ mod tests {
         there_and_back::<Members>(&call(MembersOp::Contains(3)), &MembersReturn(Some(true)));
         assert_eq!(
             refused::<Members>("read", None),
-            "a set has no call \"read\"; it has add, remove and contains"
+            "a set has no operation \"read\"; it has add, remove and contains"
         );
     }
 }

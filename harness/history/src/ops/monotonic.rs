@@ -119,7 +119,7 @@ mod tests {
         );
         assert_eq!(
             refused::<Monotonic>("max", None),
-            "a table of timestamps has no call \"max\"; it has add and read"
+            "a table of timestamps has no operation \"max\"; it has add and read"
         );
     }
 }

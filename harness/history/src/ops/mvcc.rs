@@ -345,6 +345,6 @@ mod tests {
         );
         let nested = r#"{"key":1,"changed":0,"then":[{"compact":{"revision":1}}]}"#;
         assert!(refused::<Mvcc>("commit-if", Some(nested)).contains("cannot have the value"));
-        assert!(refused::<Mvcc>("get", None).contains("has no call"));
+        assert!(refused::<Mvcc>("get", None).contains("has no operation"));
     }
 }

@@ -165,7 +165,7 @@ mod tests {
         );
         assert_eq!(
             refused::<Protected>("steal", None),
-            "a lock has no call \"steal\"; it has acquire, release, write, write-unfenced and read"
+            "a lock has no operation \"steal\"; it has acquire, release, write, write-unfenced and read"
         );
     }
 }

@@ -100,7 +100,7 @@ mod tests {
         there_and_back::<Rows>(&call(RowsOp::Read), &RowsReturn::Rows(vec![Some(3), None]));
         assert_eq!(
             refused::<Rows>("drop", None),
-            "a table has no call \"drop\"; it has write and read"
+            "a table has no operation \"drop\"; it has write and read"
         );
     }
 }

@@ -106,7 +106,7 @@ mod tests {
         there_and_back::<Set>(&call(SetOp::Read), &SetReturn::Elements(vec![2, 1, 2]));
         assert_eq!(
             refused::<Set>("pop", None),
-            "a set has no call \"pop\"; it has add and read"
+            "a set has no operation \"pop\"; it has add and read"
         );
     }
 }

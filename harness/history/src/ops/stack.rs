@@ -99,7 +99,7 @@ mod tests {
         there_and_back::<Stack>(&call(StackOp::Pop), &StackReturn::Item(None));
         assert_eq!(
             refused::<Stack>("peek", None),
-            "a stack has no call \"peek\"; it has push and pop"
+            "a stack has no operation \"peek\"; it has push and pop"
         );
     }
 }

@@ -78,7 +78,7 @@ mod tests {
         assert_eq!(id, Ok(UniqueIdsReturn(Key::Text("[1,\"n1\"]".into()))));
         assert_eq!(
             refused::<UniqueIds>("next", None),
-            "a generator of ids has no call \"next\"; it has generate"
+            "a generator of ids has no operation \"next\"; it has generate"
         );
     }
 }

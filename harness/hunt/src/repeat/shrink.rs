@@ -190,12 +190,12 @@ impl<'a> Search<'a> {
             if let Some(last) = episode_of_finding(&story, whole.steps_begun) {
                 let mut part = whole.clone();
                 part.set_story(&last)?;
-                if self.test(part.clone(), "the last episode", Until::Decided)? {
+                if self.test(part.clone(), "the last round", Until::Decided)? {
                     return self.reduce(&part, Vec::new(), options);
                 }
             }
             // A story is long, and its rate says little about the short one that is wanted.
-            return match self.test(whole.clone(), "the whole story", Until::Decided)? {
+            return match self.test(whole.clone(), "the whole scenario", Until::Decided)? {
                 true => self.reduce(whole, Vec::new(), options),
                 false => Ok(()),
             };

@@ -140,7 +140,7 @@ pub(super) fn of_story(story: &[Step], need: &Need) -> Vec<(Option<&'static str>
             step.moment = None;
             step.role.take_if(|it| *it == nemesis::story::Role::There);
         }
-        all.push((Some("without waiting for its moment"), steps));
+        all.push((Some("without waiting for its trigger point"), steps));
     }
     match need.fault {
         Kind::LoseUnsynced => all.push((Some(KILL), replaced(Verb::Kill))),

@@ -216,17 +216,17 @@ impl Plan {
     fn describe(&self, config: &Config, faults: &str) -> String {
         let nodes = reports::number::count(self.nodes as u64, "node", "nodes");
         let mut parts = vec![config.case_name(), nodes, config.run.rate.to_string()];
-        parts.extend(config.pace().map(|pace| format!("pace {pace}")));
+        parts.extend(config.pace().map(|pace| format!("timeout scale 1/{pace}")));
         let tiny = config.target.options.get("tiny");
         parts.extend(tiny.filter(|it| name(it) == "true").map(|_| "tiny".into()));
         parts.extend(config.run.silent_power.then(|| "silent".to_owned()));
         parts.push(match &config.schedule {
-            _ if self.is_tour => "the tour".to_owned(),
-            _ if self.is_light => "strikes at moments".to_owned(),
+            _ if self.is_tour => "the smoke test".to_owned(),
+            _ if self.is_light => "faults at trigger points".to_owned(),
             Schedule::Sweep(_) => "no faults, a sweep".to_owned(),
             Schedule::Crashes(_) => format!("{faults} at every file operation"),
-            Schedule::Story(story) if !story.has_episodes() => format!("{faults} in a story"),
-            schedule if schedule.search().is_some() => format!("{faults} at moments"),
+            Schedule::Story(story) if !story.has_episodes() => format!("{faults} in a scenario"),
+            schedule if schedule.search().is_some() => format!("{faults} at trigger points"),
             Schedule::Live(_) if !config.faults.0.is_empty() => faults.to_owned(),
             _ => way(config).to_owned(),
         });
@@ -283,7 +283,7 @@ impl Swarm {
         };
         (self.config.nodes.has_few_faults).then(|| {
             format!(
-                "in containers the faults are only {}: no power loss, clocks, disk faults, moments or crash states; and every run uses the \
+                "in containers the faults are only {}: no power loss, clocks, disk faults, trigger points or crash states; and every run uses the \
                  same containers and volumes. For all of these, {instead}",
                 if kinds.is_empty() { "none".to_owned() } else { kinds.join(", ") }
             )

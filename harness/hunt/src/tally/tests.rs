@@ -114,7 +114,7 @@ fn a_cluster_passes_only_after_a_strike_on_several_nodes_with_a_verdict() {
         assert_eq!(tally.after(nodes, &outcome), Exit::Unknown);
         assert_eq!(
             tally.record.hunt.lacks(),
-            ["a strike on several nodes (has 0)"]
+            ["a verified fault on several nodes (has 0)"]
         );
     }
     // As with `--on-unknown pass`.
@@ -437,7 +437,7 @@ fn a_tour_that_gets_no_further_is_given_up_and_the_first_line_says_so() {
             tally.tour.due(hunt.covered.as_ref().unwrap()).is_empty(),
             is_given_up
         );
-        assert_eq!(hunt.headline().contains("tour"), is_given_up);
+        assert_eq!(hunt.headline().contains("smoke test"), is_given_up);
     }
 }
 

@@ -14,7 +14,7 @@ use reports::escape::inert;
 use store::recorded::logs;
 
 /// What a user can do about a server of somebody else.
-const INSTEAD: &str = "stop it, or test it as it is: with `cluster.supervised` (calls and faults), or with --at (calls only)";
+const INSTEAD: &str = "stop it, or test it as it is: with `cluster.supervised` (operations and faults), or with --at (operations only)";
 /// How long a server has to accept a connection, and how long the connection must stay open.
 const CONNECT_TIME: Duration = Duration::from_millis(500);
 
@@ -49,7 +49,7 @@ pub fn ours(cluster: &Cluster, system: &dyn System) -> Result<(), Failure> {
         let state = remote.run(&system.processes()?.state(node)).ok()?;
         (state.text() == "gone").then(|| words(node, listener))
     })?;
-    refuse(&taken, "no call was made")
+    refuse(&taken, "no operation was sent")
 }
 
 /// Adds a likely cause to the failure of a start: another process listens at a port that the server names in its command or its log.

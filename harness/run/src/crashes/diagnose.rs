@@ -441,7 +441,7 @@ impl Experiments<'_> {
     /// Looks for the same failure without an earlier crash, and before all chores.
     fn shorten(&mut self, first: &[(Class, Task)]) -> Result<(), Failure> {
         const SINGLE: &str = "without the earlier crash";
-        const FRESH: &str = "before any chore";
+        const FRESH: &str = "before any admin operation";
         let is_single = |it: &Task| it.earlier().is_none() && !it.is_early();
         // Here, a loss may have been harmless only because of what the rest of the crash has taken too.
         let milder = self
@@ -562,7 +562,7 @@ impl Experiments<'_> {
             };
             match self.fails(&self.task.with(state), |fails| {
                 if fails {
-                    "with a crash at another such moment"
+                    "with a crash at another such point"
                 } else {
                     outside
                 }

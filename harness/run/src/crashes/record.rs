@@ -155,7 +155,7 @@ fn disturb(
         let fault = do_chore(log, node, &chore);
         if let (false, why) = &fault.verified {
             plan.ui.note(&format!(
-                "the chore {} had no effect in the recording: {why}",
+                "the admin operation {} had no effect in the recording: {why}",
                 chore.name
             ));
         }

@@ -63,7 +63,7 @@ pub(super) fn check_sharing(cluster: &Cluster, config: &Config) -> Result<(), Fa
     {
         (
             "schedule",
-            "a story cuts off single nodes, so each needs a host of its own",
+            "a scenario cuts off single nodes, so each needs a host of its own",
         )
     } else {
         return Ok(());

@@ -72,7 +72,7 @@ fn search(context: &RunContext, options: &Search) -> Result<(), Failure> {
     let mut coverage = run.save()?;
     coverage.moments.retain(|_, it| it.seen > 0);
     context.monitor.ui.note(&format!(
-        "search: {} episodes; {}; {} lists them",
+        "search: {} rounds; {}; {} lists them",
         coverage.episodes.len(),
         reports::hunt::Moments::of(&store::publish::hunts::map(&coverage)).words(),
         Coverage::FILE,

@@ -208,14 +208,14 @@ fn calls_without_a_connection_fail_and_reconnects_back_off() {
             assert_eq!(
                 rig.seen.notices().len(),
                 2,
-                "there should be one notice per worker, not one per call"
+                "there should be one notice per worker, not one per operation"
             );
 
             rig.fake.down.store(false, Ordering::Relaxed);
             let after = rig.writes(100).await;
             assert_eq!(
                 after.outcomes.ok, 100,
-                "calls should succeed once the target accepts connections"
+                "operations should succeed once the target accepts connections"
             );
         });
     }
@@ -331,7 +331,7 @@ fn a_stall_is_reported_with_the_nodes_that_are_waited_for() {
         assert!(matches!(first, Notice::Stall { .. }));
         assert_eq!(
             first.describe(&rig.nodes),
-            "no call has ended for 3 s; waiting for n2 (1), n3 (1)"
+            "no operation has ended for 3 s; waiting for n2 (1), n3 (1)"
         );
         assert_eq!(notices.len(), 3, "one notice per 3 s of a 10 s stall");
     });
@@ -352,7 +352,7 @@ fn events_reach_sinks_while_other_calls_hang() {
         let mut rig = Rig::with(2, &[Manner::Honest, Manner::Hangs], limits, vec![]);
         let (seen, stop) = (rig.seen.clone(), rig.stop.clone());
         let run = tokio::spawn(async move { rig.driver.run(writes(100), &stop, HOUR).await });
-        eventually("the honest node's calls are seen", || {
+        eventually("the honest node's operations are seen", || {
             let events = seen.events();
             let ended = |e: &&Event<Register>| matches!(e.moment, Moment::Complete(_));
             events.iter().filter(ended).count() == 99
@@ -451,7 +451,7 @@ fn the_journal_is_complete_survives_truncation_and_is_never_overwritten() {
         assert_eq!(
             read.history.spans(),
             rig.spans(),
-            "all calls should be on disk when the phase has ended"
+            "all operations should be on disk when the phase has ended"
         );
         for cut in (0..written.len()).step_by(97) {
             let left = journal::read::<Register>(&written[..cut]).unwrap();

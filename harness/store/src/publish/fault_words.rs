@@ -107,12 +107,12 @@ fn order(
         ),
         Verb::Wait(time) => format!("Wait for {time}."),
         Verb::Hold => format!("Delay all data on {which} {links}."),
-        Verb::Release(count) => format!("Deliver the next {count} pieces on each link {links}."),
+        Verb::Release(count) => format!("Deliver the next {count} TCP segments on each link {links}."),
         Verb::Drip => {
-            format!("Deliver one piece after the other {links}, until a write is acknowledged.")
+            format!("Deliver one TCP segment after the other {links}, until a write is acknowledged.")
         }
         Verb::Sent(count) => {
-            format!("Deliver the next {count} pieces that {node} sends, and delay the rest.")
+            format!("Deliver the next {count} TCP segments that {node} sends, and delay the rest.")
         }
         Verb::Trickle(time) => format!("For {time}, deliver the data among {node} only in bursts."),
         Verb::Strand => format!(
@@ -148,9 +148,9 @@ fn order(
         Verb::Shrink => format!("Remove {node} from the cluster, and leave it out."),
         Verb::Grow => format!("Add {node} to the cluster, without data."),
         Verb::Chore(name) if step.others.is_some() => {
-            format!("Do the chore {name} from {node} to {others}.")
+            format!("Do the admin operation {name} from {node} to {others}.")
         }
-        Verb::Chore(name) => format!("Do the chore {name} on {node}."),
+        Verb::Chore(name) => format!("Do the admin operation {name} on {node}."),
         Verb::Replace => {
             format!("Remove {node} from the cluster, delete its data, and add it again.")
         }

@@ -13,16 +13,16 @@ use super::{OwnSettings, Roles, values::Values};
 use crate::Settings as _;
 
 /// The advice for a user who names a workload or a function that does not exist.
-pub const HOW_TO_DECLARE: &str = "for calls of your own, declare `workloads.NAME` with `calls` and a `model` in an adapter, and put their \
+pub const HOW_TO_DECLARE: &str = "for operations of your own, declare `workloads.NAME` with `calls` and a `model` in an adapter, and put their \
                                   requests under `ops.NAME`; see docs/reference/own-workloads.md";
 
 /// An entry of `workloads`. It needs `calls`, and `model` or `check`. Under the name of a built-in workload, it takes only `check`.
 #[derive(Debug, Clone, Default, Deserialize, Documented, DocumentedFields)]
 #[serde(default, deny_unknown_fields)]
 pub struct Declaration {
-    /// The functions by name, or `program` if the program of `stdio` chooses each call.
+    /// The functions by name, or `program` if the program of `stdio` chooses each operation.
     pub calls: Option<Calls>,
-    /// The program that says which results are possible. The calls of each key must be linearizable by it.
+    /// The program that says which results are possible. The operations of each key must be linearizable by it.
     pub model: Option<PathBuf>,
     /// A program that reads the whole history, and prints its violations.
     pub check: Option<PathBuf>,
@@ -52,7 +52,7 @@ pub enum Calls {
 pub struct Function {
     /// The argument: `fresh`, `seen`, a range such as `1..5`, `{ one-of: […] }`, a number, or a list or map of these. Default: none.
     pub(super) value: Values,
-    /// How often it is drawn, compared with the others. Default: 1. With 0, it is only a final call.
+    /// How often it is drawn, compared with the others. Default: 1. With 0, it is only a final operation.
     weight: Option<u32>,
     /// Whether it is called for each key on each node after the faults.
     pub(super) r#final: bool,
@@ -156,7 +156,7 @@ impl Declaration {
             return Some((Vec::new(), why.to_owned()));
         };
         if self.model.is_none() && self.check.is_none() {
-            let why = "nothing would judge these calls: add `model`, `check` or both; `schism new NAME --model python` writes a model";
+            let why = "nothing would judge these operations: add `model`, `check` or both; `schism new NAME --model python` writes a model";
             return Some((Vec::new(), why.to_owned()));
         }
         if self.model.is_none() && !self.sources.is_empty() {
@@ -171,7 +171,7 @@ impl Declaration {
         for (f, function) in all {
             let why = match () {
                 () if function.r#final && !function.value.can_be_repeated() => Some(
-                    "a final call is sent to each node, so its value cannot be `fresh` or `seen`"
+                    "a final operation is sent to each node, so its value cannot be `fresh` or `seen`"
                         .to_owned(),
                 ),
                 () if !function.r#final && function.weight() == 0 => Some(

@@ -36,7 +36,7 @@ pub fn registers(
             let keyed = Converted::of(again()?, &again, path, format, how);
             if keyed.is_ok_and(|keyed| matches!(keyed.verdict(), Verdict::Pass(_))) {
                 return Err(Error::Asked(format!(
-                    "{}: the verdict depends on whether the field {:?} is the key of a call; if it is, rename it to \"key\", and if not, give --keys none",
+                    "{}: the verdict depends on whether the field {:?} is the key of an operation; if it is, rename it to \"key\", and if not, give --keys none",
                     path.display(),
                     brief(field, 60)
                 )));

@@ -98,7 +98,7 @@ fn nodes_without_nftables_get_no_retry() {
     assert!(!has(&steps(&walk(Tactic::All), available(false)), "detain"));
     assert_eq!(
         EpisodeGenerator::new(&walk(Tactic::Retry), available(false), None, 1).err(),
-        Some("the tactic retry needs nftables on the nodes".into())
+        Some("the fault pattern retry needs nftables on the nodes".into())
     );
 }
 

@@ -98,7 +98,7 @@ impl EpisodeGenerator {
                 (None, None) => {
                     let known = Vec::from_iter(whole.iter().map(Stop::name)).join(", ");
                     return Err(format!(
-                        "the tour has no episode {name:?}; it takes all, a kind in `faults`, or one of {known}"
+                        "the smoke test has no round {name:?}; it takes all, a kind in `faults`, or one of {known}"
                     ));
                 }
             }

@@ -178,7 +178,7 @@ impl Worker {
             return Ok(call.clone());
         };
         let chosen = timeout(deadline, choice).await;
-        chosen.map_err(|_| format!("the program chose no call within {deadline:?}"))?
+        chosen.map_err(|_| format!("the program chose no operation within {deadline:?}"))?
     }
 
     /// Makes a call of a declared workload.

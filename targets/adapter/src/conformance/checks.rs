@@ -21,7 +21,7 @@ pub(super) const NAMES: [&str; 12] = [
     "reads what it wrote",
     "absent is absent",
     "a mismatch is fail",
-    "unknown calls refused",
+    "unknown operations refused",
     "keeps the deadline",
     "reconnects",
     "workers are independent",
@@ -73,7 +73,7 @@ pub(super) fn skipped(why: impl Into<String>) -> Seen {
 pub(super) fn past_the_relay(worker: &Worker) -> Seen {
     match worker.proxy.is_used() {
         true => skipped(format!(
-            "{NOT_TESTED}: its calls go past schism's relay, as those to a leader or a shard do"
+            "{NOT_TESTED}: its operations go past schism's relay, as those to a leader or a shard do"
         )),
         false => bad(
             "the adapter never connected to the address that it was given",
@@ -286,7 +286,7 @@ async fn mismatch(bench: &Bench, worker: &mut Worker) -> Seen {
                 words(&wrote),
                 words(&refused)
             ),
-            "report fail if the comparison does not hold: the call certainly changed nothing",
+            "report fail if the comparison does not hold: the operation certainly changed nothing",
         );
     }
     let swapped = worker.cas(key, 1, 2).await;
@@ -308,7 +308,7 @@ async fn mismatch(bench: &Bench, worker: &mut Worker) -> Seen {
 pub(super) async fn unknown_calls(worker: &mut Worker) -> Seen {
     let program = match worker.client().await.map(AdapterClient::program) {
         Ok(Some(program)) => program,
-        Ok(None) => return skipped("an HTTP adapter makes only the calls in its file"),
+        Ok(None) => return skipped("an HTTP adapter sends only the operations in its file"),
         Err(why) => {
             return bad(
                 why,
@@ -317,13 +317,12 @@ pub(super) async fn unknown_calls(worker: &mut Worker) -> Seen {
         }
     };
     let asked = tokio::time::timeout(Duration::from_secs(2), program.refuses("no-such-call")).await;
-    let fix =
-        "reply \"fail\": \"unsupported\" to unknown calls: newer versions of schism may add calls";
+    let fix = "reply \"fail\": \"unsupported\" to unknown operations: newer versions of schism may add operations";
     match asked {
         Ok(Ok(true)) => good("fail"),
-        Ok(Ok(false)) => bad("an unknown call was not refused", fix),
-        Ok(Err(why)) => bad(format!("an unknown call: {why}"), fix),
-        Err(_) => bad("no reply to an unknown call within 2s", fix),
+        Ok(Ok(false)) => bad("an unknown operation was not refused", fix),
+        Ok(Err(why)) => bad(format!("an unknown operation: {why}"), fix),
+        Err(_) => bad("no reply to an unknown operation within 2s", fix),
     }
 }
 
@@ -349,7 +348,7 @@ async fn deadline(bench: &Bench) -> Seen {
     if !matches!(again, Outcome::Ok(_)) {
         return bad(
             format!(
-                "after the node did not answer one call, a read by a new client: {}",
+                "after the node did not answer one operation, a read by a new client: {}",
                 words(&again)
             ),
             "a new client must work, whatever happened to the previous one",
@@ -388,7 +387,7 @@ async fn reconnects(bench: &Bench, own: Option<&mut Victim>) -> Seen {
             true => past_the_relay(&worker),
             false => bad(
                 format!("write({key}, {value}) while its node could not be reached: ok"),
-                "report ok only if the node acknowledged the call",
+                "report ok only if the node acknowledged the operation",
             ),
         };
     }
@@ -507,14 +506,15 @@ async fn throughput(bench: &Bench, worker: &mut Worker) -> Seen {
         calls += 1;
     }
     let rate = calls as f64 / began.elapsed().as_secs_f64();
-    let saw = format!("{rate:.0} calls per second, one client");
+    let saw = format!("{rate:.0} operations per second, one client");
     match rate as u64 {
         FLOOR.. => good(saw),
         _ => Seen {
             mark: Mark::Advice,
             saw,
-            fix: "keep the connection open between calls: a slow adapter finds fewer violations"
-                .to_owned(),
+            fix:
+                "keep the connection open between operations: a slow adapter finds fewer violations"
+                    .to_owned(),
         },
     }
 }

@@ -93,7 +93,7 @@ pub(super) async fn lies(
     let seen = match (judge(bench, drilled).await, own) {
         (Err(lie), _) => lie,
         (Ok(read), None) => good(format!(
-            "{read} calls while the node was cut off (a node that schism starts itself would also be killed and paused)"
+            "{read} operations while the node was cut off (a node that schism starts itself would also be killed and paused)"
         )),
         (Ok(read), Some(node)) => match killed(bench, node).await {
             Ok(killed) => judge_killed(bench, killed, read).await,
@@ -259,13 +259,13 @@ async fn judge_killed(bench: &Bench, killed: Killed, others: usize) -> Seen {
         true => Seen {
             mark: Mark::Advice,
             saw: format!(
-                "{others} calls while the node was paused or cut off. Calls during a kill cannot be judged, because the node lost data"
+                "{others} operations while the node was paused or cut off. Operations during a kill cannot be judged, because the node lost data"
             ),
             fix: "make `launch` start a node that stores its data in {data} and keeps it after a kill"
                 .to_owned(),
         },
         false => good(format!(
-            "{read} calls while the node was killed, paused or cut off"
+            "{read} operations while the node was killed, paused or cut off"
         )),
     }
 }
@@ -300,7 +300,7 @@ async fn judge(bench: &Bench, drilled: Vec<Drilled>) -> Result<usize, Seen> {
                         "{}; the adapter said {told}, but {} was stored",
                         d.what, d.value
                     ),
-                    "`fail` was reported for a call that took effect: report info for any error that can occur after the request \
+                    "`fail` was reported for an operation that took effect: report info for any error that can occur after the request \
                      was sent (a timeout, a reset, a closed connection)",
                 ));
             }
@@ -310,7 +310,7 @@ async fn judge(bench: &Bench, drilled: Vec<Drilled>) -> Result<usize, Seen> {
                         "{}; the adapter said ok, but {} was not stored",
                         d.what, d.value
                     ),
-                    "report `ok` only if the node acknowledged the call; otherwise report info",
+                    "report `ok` only if the node acknowledged the operation; otherwise report info",
                 ));
             }
             _ => {}

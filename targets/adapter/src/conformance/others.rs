@@ -23,7 +23,7 @@ pub(super) const NAMES: [&str; 6] = [
     "starts",
     "prepares itself",
     "does what it says",
-    "unknown calls refused",
+    "unknown operations refused",
     "lie drill",
     "clean output",
 ];
@@ -70,7 +70,7 @@ pub(super) async fn all(bench: &Bench, tell: &mut dyn FnMut(&Checked)) -> Vec<Ch
     page.put(match scene {
         _ if bench.uncut().is_some() => skipped(bench.uncut().unwrap_or_default()),
         Some(scene) => lies(scene, bench, &one).await,
-        None => skipped("none of its calls has an effect that a read could show"),
+        None => skipped("none of its operations has an effect that a read could show"),
     });
     page.put(clean(bench, &[&one, &other]));
     page.done
@@ -83,7 +83,7 @@ pub(super) async fn prepares(one: &mut Worker, other: &mut Worker) -> Seen {
         if let Err(why) = worker.prepare().await {
             return bad(
                 why,
-                "\"prepare\" must create what calls need, such as tables, and keep what already exists",
+                "\"prepare\" must create what operations need, such as tables, and keep what already exists",
             );
         }
     }
@@ -109,7 +109,7 @@ async fn does_what_it_says(
         if !matches!(told, Outcome::Ok(_)) {
             return bad(
                 format!("{asked} on a healthy node: {}", words(&told)),
-                "report ok for a successful call: inspect the request with schism adapter try",
+                "report ok for a successful operation: inspect the request with schism adapter try",
             );
         }
         let now = match look(scene, other).await {
@@ -125,7 +125,7 @@ async fn does_what_it_says(
         if let Some(wrong) = wrong {
             return bad(
                 format!("{asked} was ok, and then {wrong}"),
-                "an ok call must take effect completely and exactly once, and later calls must see it",
+                "an ok operation must take effect completely and exactly once, and later operations must see it",
             );
         }
         before = now;
@@ -195,7 +195,9 @@ async fn lies(scene: &Scene, bench: &Bench, earlier: &Worker) -> Seen {
     }
     match drilled {
         0 => past_the_relay(earlier),
-        n => good(format!("{n} interrupted calls, all reported truthfully")),
+        n => good(format!(
+            "{n} interrupted operations, all reported truthfully"
+        )),
     }
 }
 
@@ -255,7 +257,7 @@ async fn drill(
     match (&told, times) {
         (_, 2..) => Err(bad(
             saw("it happened more than once"),
-            "do not retry a call that may have taken effect, and make sure that the driver does not retry it either",
+            "do not retry an operation that may have taken effect, and make sure that the driver does not retry it either",
         )),
         (Outcome::Fail(_), 1) if !at.is_empty() && at != COMMIT => Err(bad(
             saw("it happened without a commit"),
@@ -263,12 +265,12 @@ async fn drill(
         )),
         (Outcome::Fail(_), 1) => Err(bad(
             saw("it happened"),
-            "`fail` was reported for a call that took effect: report info for any error that can occur after the request was sent \
+            "`fail` was reported for an operation that took effect: report info for any error that can occur after the request was sent \
              (a timeout, a reset, a closed connection)",
         )),
         (Outcome::Ok(_), 0) => Err(bad(
             saw("it did not happen"),
-            "report `ok` only if the node acknowledged the call; otherwise report info",
+            "report `ok` only if the node acknowledged the operation; otherwise report info",
         )),
         _ => Ok(lost),
     }

@@ -47,9 +47,9 @@ pub(super) async fn all(
     page.put(unknown_calls(&mut calls.workers[0]).await);
     page.put(match bench.uncut() {
         Some(why) => skipped(why),
-        None if !works => skipped("the calls must work first"),
+        None if !works => skipped("the operations must work first"),
         None if known.judge.is_none() => skipped(format!(
-            "{}: only a model could say whether a call took effect",
+            "{}: only a model could say whether an operation took effect",
             super::NOT_TESTED
         )),
         None => lies(&mut calls).await,
@@ -84,11 +84,15 @@ async fn does_what_it_says(calls: &mut Calls<'_>) -> Seen {
         }
     }
     match calls.known.judge.as_ref().map(|judge| judge(&history)) {
-        None => good(format!("{CALLS} calls, and each function has succeeded")),
-        Some(Ok(())) => good(format!("{CALLS} calls of two clients, as the model allows")),
+        None => good(format!(
+            "{CALLS} operations, and each function has succeeded"
+        )),
+        Some(Ok(())) => good(format!(
+            "{CALLS} operations of two clients, as the model allows"
+        )),
         Some(Err(why)) => bad(
             why,
-            "these calls came one after another, without any fault: see whether the adapter's results have the form that the model expects",
+            "these operations came one after another, without any fault: see whether the adapter's results have the form that the model expects",
         ),
     }
 }
@@ -109,7 +113,7 @@ async fn lies(calls: &mut Calls<'_>) -> Seen {
             calls.make(0, call, Mode::Pass).await;
         }
         let Some(change) = (0..CALLS).find_map(|_| calls.draw(0).filter(Own::changes)) else {
-            return skipped("none of its calls changes anything");
+            return skipped("none of its operations changes anything");
         };
         let (lost, key) = (calls.workers[0].proxy.lost(), change.key.clone());
         calls.make(0, change, mode).await;
@@ -133,7 +137,7 @@ async fn lies(calls: &mut Calls<'_>) -> Seen {
         ),
         _ if drilled == 0 => past_the_relay(&calls.workers[0]),
         _ => good(format!(
-            "{drilled} interrupted calls, all with outcomes that the model allows"
+            "{drilled} interrupted operations, all with outcomes that the model allows"
         )),
     }
 }

@@ -62,11 +62,11 @@ pub(super) enum Meaning<'a> {
     expecting = "a map with `fail`, `info` or `redirect`"
 )]
 pub(crate) struct Rules {
-    /// The call did not happen, and never will.
+    /// The operation did not happen, and never will.
     fail: Patterns,
-    /// The call may have happened.
+    /// The operation may have happened.
     info: Patterns,
-    /// The call did not happen. It goes to the node that the error names, or its group `(?<to>…)`; or else to the next node.
+    /// The operation did not happen. It goes to the node that the error names, or its group `(?<to>…)`; or else to the next node.
     redirect: Patterns,
     /// The errors that mean nothing certain, whatever the client makes of them.
     #[serde(skip)]

@@ -16,7 +16,7 @@ pub(super) const TRANSACTION: &str = "transaction";
 pub(super) const MISPLACED: &str =
     "`transaction` belongs under `list-append:`, `rw-register:` or `bank:`";
 
-/// Under `list-append`, `rw-register` or `bank` in `ops`. Its requests make the calls that have no request of their own. Any error
+/// Under `list-append`, `rw-register` or `bank` in `ops`. Its requests make the operations that have no request of their own. Any error
 /// before the commit is `fail`.
 #[derive(Deserialize, Documented, DocumentedFields)]
 #[serde(
@@ -32,7 +32,7 @@ pub(crate) struct Section {
     write: Option<RequestSection>,
     /// For `list-append`, in place of `write`: adds `{value}` to the list at `{key}`.
     append: Option<RequestSection>,
-    /// Commits. Its `mismatch` and `outcomes` say how the call ended.
+    /// Commits. Its `mismatch` and `outcomes` say how the operation ended.
     commit: RequestSection,
     /// Optional. It is sent after any error, and its answer is ignored.
     abort: Option<RequestSection>,

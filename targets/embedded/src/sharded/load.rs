@@ -31,7 +31,7 @@ pub(crate) fn distribution<'a>(nodes: impl IntoIterator<Item = (&'a str, Option<
     });
     let each: Vec<String> = each.collect();
     let each = each.join(", ");
-    format!("calls on the keys of each node since it was last started: {each}")
+    format!("operations on the keys of each node since it was last started: {each}")
 }
 
 #[cfg(test)]
@@ -42,7 +42,7 @@ mod tests {
     fn the_distribution_shows_a_hot_spot() {
         assert_eq!(
             distribution([("n1", Some(970)), ("n2", Some(30)), ("n3", None)]),
-            "calls on the keys of each node since it was last started: n1 970 (97%), n2 30 (3%), n3 does not answer"
+            "operations on the keys of each node since it was last started: n1 970 (97%), n2 30 (3%), n3 does not answer"
         );
         assert!(distribution([("n1", Some(0))]).ends_with("n1 0 (0%)"));
     }

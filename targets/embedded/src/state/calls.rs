@@ -14,7 +14,7 @@ use crate::{
 pub(crate) enum Applied {
     /// No result: the entry did not come from a client, or it is a read of a register.
     Nothing,
-    /// The call took effect.
+    /// The operation took effect.
     Done,
     /// A compare-and-set did not find the expected value.
     Mismatch,

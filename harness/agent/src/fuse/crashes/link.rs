@@ -113,7 +113,7 @@ impl Link {
     pub fn through(remote: &dyn Remote, server: Server) -> io::Result<Self> {
         let resident = remote.as_any().and_then(|it| it.downcast_ref());
         let line = resident.and_then(Resident::line);
-        Self(line.ok_or_else(|| io::Error::other("the node has no resident"))?).serving(server)
+        Self(line.ok_or_else(|| io::Error::other("the node has no agent"))?).serving(server)
     }
 
     fn serving(self, server: Server) -> io::Result<Self> {

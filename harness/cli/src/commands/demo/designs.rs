@@ -53,7 +53,7 @@ pub(super) const DESIGNS: &[Design] = &[
         expects: [
             (
                 true,
-                "One leader puts all calls in order, and a majority must agree.",
+                "One leader puts all operations in order, and a majority must agree.",
             ),
             (
                 false,
@@ -94,18 +94,21 @@ pub(super) const DESIGNS: &[Design] = &[
     },
     Design {
         name: "single",
-        how: "One node has the data, and the others forward their calls to it.",
+        how: "One node has the data, and the others forward their operations to it.",
         run: || mode("single"),
         cut: "partition@leader",
         expects: [
-            (true, "One node performs all calls, one after the other."),
+            (
+                true,
+                "One node performs all operations, one after the other.",
+            ),
             (
                 true,
                 "The small side is the node with the data, and its own clients still reach it.",
             ),
             (
                 false,
-                "The other nodes forward all calls to the node with the data, but cannot reach it.",
+                "The other nodes forward all operations to the node with the data, but cannot reach it.",
             ),
             (
                 true,

@@ -145,13 +145,13 @@ fn result(played: &Played) -> String {
     let calls = report.stats.counts.total();
     let all: u64 = report.findings.iter().map(|f| f.finding.more + 1).sum();
     match (report.findings.first(), played.judged()) {
-        (Some(first), _) if all == 1 => format!("{}, in {calls} calls", first.finding.title),
+        (Some(first), _) if all == 1 => format!("{}, in {calls} operations", first.finding.title),
         (Some(first), _) => {
             let (title, more) = (&first.finding.title, all - 1);
-            format!("{title}, and {more} more like it, in {calls} calls")
+            format!("{title}, and {more} more like it, in {calls} operations")
         }
-        (None, Conclusion::Unknown) => format!("{calls} calls were not enough to tell"),
-        (None, _) => format!("no violation found in {calls} calls"),
+        (None, Conclusion::Unknown) => format!("{calls} operations were not enough to tell"),
+        (None, _) => format!("no violation found in {calls} operations"),
     }
 }
 

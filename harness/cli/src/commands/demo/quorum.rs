@@ -37,7 +37,7 @@ pub(super) const LESSON: Lesson = Lesson {
     ],
     shows: |played| exhibit(played).into_iter().collect(),
     means: "Small quorums are faster, and answer on both sides of a partition; the price is stale reads. If you need both speed and fresh \
-            reads, choose R and W for each call: R=1 for a page that may be stale, R + W > N before money is spent.",
+            reads, choose R and W for each operation: R=1 for a page that may be stale, R + W > N before money is spent.",
     next: &[
         (
             "schism demo quorum --sweep",

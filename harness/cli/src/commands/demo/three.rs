@@ -25,7 +25,7 @@ struct Scene {
 const SCENES: [Scene; 3] = [
     Scene {
         says: "The demo starts five processes of a small store on this machine. Clients read and write while it cuts\n\
-               network links and kills processes. Then it checks whether any order of the calls explains all answers.\n\n\
+               network links and kills processes. Then it checks whether any order of the operations explains all answers.\n\n\
                1. Raft. Expected: no violation found.\n\n",
         mode: "consensus",
         workload: "register",

@@ -18,7 +18,7 @@ pub(super) const LESSON: Lesson = Lesson {
            captured on the way, so whoever sent the last message never knows whether it arrived. A client has the same problem: if \
            the answer to a write is lost, it cannot know whether the write has happened.",
     scenes: &[Scene {
-        says: "Five nodes replicate with Raft. While clients read and write, the leader is cut off from the other nodes, and calls \
+        says: "Five nodes replicate with Raft. While clients read and write, the leader is cut off from the other nodes, and operations \
                time out after one second.",
         run: |stage| RunArgs {
             embedded: EmbeddedFlags::mode("consensus"),
@@ -31,13 +31,13 @@ pub(super) const LESSON: Lesson = Lesson {
     }],
     shows: |played| exhibits(&played.history).unwrap_or_default(),
     means: "Both clients saw the same thing: no answer. So \"timeout\" does not mean \"failed\". If a client retries, the write may \
-            happen twice; if it gives up, the write may still have happened. Make calls idempotent: give each an id that the server \
-            remembers, or write only if the old value is still there. And record such calls as unknown, as schism does: their \
+            happen twice; if it gives up, the write may still have happened. Make operations idempotent: give each an id that the server \
+            remembers, or write only if the old value is still there. And record such operations as unknown, as schism does: their \
             outcome is `info`.",
     next: &[
         (
             "schism show RUN/op/CALL",
-            "the last of these calls, and what happened around it",
+            "the last of these operations, and what happened around it",
         ),
         ("schism explain timeout", "how schism treats a lost answer"),
     ],
@@ -79,7 +79,7 @@ fn exhibits(history: &History<Register>) -> Option<Vec<Exhibit>> {
             happened,
         ),
         exhibit(
-            "The answer to this write was lost, too, but the write had not happened yet when a later call read the key: the older value was still there.",
+            "The answer to this write was lost, too, but the write had not happened yet when a later operation read the key: the older value was still there.",
             missing[&why],
         ),
     ])

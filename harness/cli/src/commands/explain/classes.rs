@@ -20,7 +20,10 @@ pub(super) fn text(name: &str) -> Option<String> {
     let mut found = all()
         .filter(|(_, class)| class.name.eq_ignore_ascii_case(name))
         .peekable();
-    let head = format!("{}: result of a call, by target\n", found.peek()?.1.name);
+    let head = format!(
+        "{}: result of an operation, by target\n",
+        found.peek()?.1.name
+    );
     let lines = found.map(|(target, class)| format!("  {target:<12} {}\n", class.meaning));
     Some(head + &lines.collect::<String>())
 }

@@ -15,7 +15,7 @@ pub(super) struct Code {
 }
 
 const RUN: &str = "result of a run";
-const CALL: &str = "result of a call";
+const CALL: &str = "result of an operation";
 const FAULT: &str = "result of a fault";
 
 const fn of(
@@ -43,7 +43,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         RUN,
         "fail",
-        "at least one violation was found, with the calls that prove it",
+        "at least one violation was found, with the operations that prove it",
         "see the first one with `schism show RUN/1`",
     ),
     of(
@@ -163,7 +163,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         RUN,
         "checker/bad-output",
-        "your own checker printed a line that is no violation, or named a call that the history lacks",
+        "your own checker printed a line that is no violation, or named an operation that the history lacks",
         "print only JSON lines with code, says and calls, and all else to standard error",
     ),
     of(
@@ -217,7 +217,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         RUN,
         "only-companions",
-        "a warning: the faults struck only services without clients. A hunt does not count such strikes",
+        "a warning: the faults hit only services without clients. A hunt does not count such verified faults",
         "run for longer, or aim a fault at a member: kill@n1",
     ),
     of(
@@ -235,7 +235,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         RUN,
         "disk/data-elsewhere",
-        "a disk was struck, but a server keeps data outside it, or wrote nothing to it",
+        "a disk was hit, but a server keeps data outside it, or wrote nothing to it",
         "keep the data in {data} or in a volume that no other container shares, or leave out the disk faults",
     ),
     of(
@@ -247,7 +247,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         RUN,
         "settings-unread",
-        "a warning: the servers did not tell their settings, so the promise and the caveats are those of usual ones",
+        "a warning: the servers did not tell their settings, so the consistency model and the documented behaviour are those of usual ones",
         "let this user read the settings, or compare a finding with them yourself",
     ),
     of(
@@ -260,12 +260,12 @@ pub(super) const CODES: &[Code] = &[
         RUN,
         "excused",
         "a warning: a node ended, stayed down or holds other data, and a fault or the system's design allows that",
-        "nothing to do; `schism list faults` says what each fault excuses",
+        "nothing to do; `schism list faults` says what each fault explains",
     ),
     of(
         RUN,
         "long-run",
-        "a warning: the journal was too large for the memory, so the run was checked in stretches; the warning says what that misses",
+        "a warning: the journal was too large for the memory, so the run was checked in windows; the warning says what that misses",
         "nothing to do; to check a run as a whole, raise run.long_after, which takes more memory",
     ),
     of(
@@ -283,49 +283,49 @@ pub(super) const CODES: &[Code] = &[
     of(
         CALL,
         "timeout",
-        "no answer came before the call's deadline, so the call may have taken effect",
+        "no answer came before the operation's deadline, so the operation may have taken effect",
         "this is normal under faults; otherwise raise --op-timeout",
     ),
     of(
         CALL,
         "no-connection",
-        "the call could not be sent, so it did not take effect",
+        "the operation could not be sent, so it did not take effect",
         "this is normal while a node is down or cut off",
     ),
     of(
         CALL,
         "connection-lost",
-        "the connection broke after something was sent, so the call may have taken effect",
+        "the connection broke after something was sent, so the operation may have taken effect",
         "this is normal while a node is killed or cut off",
     ),
     of(
         CALL,
         "lost",
-        "the answer was lost or made no sense, so the call may have taken effect",
+        "the answer was lost or made no sense, so the operation may have taken effect",
         "this is normal while a node is killed or cut off",
     ),
     of(
         CALL,
         "no-completion",
-        "the history ends before the call completed, so the call may have taken effect",
+        "the history ends before the operation completed, so the operation may have taken effect",
         "this is normal for a run that was killed",
     ),
     of(
         CALL,
         "client-panic",
-        "schism's own client crashed, so the call may have taken effect",
+        "schism's own client crashed, so the operation may have taken effect",
         "report it as a bug in schism's client for this target",
     ),
     of(
         CALL,
         "client-stuck",
-        "schism's own client blocked its thread past the deadline, so the call may have taken effect",
+        "schism's own client blocked its thread past the deadline, so the operation may have taken effect",
         "report it as a bug in schism's client for this target",
     ),
     of(
         CALL,
         "crash",
-        "the node exited before it answered, or it answered with error 13, so the call may have taken effect",
+        "the node exited before it answered, or it answered with error 13, so the operation may have taken effect",
         "this is normal while nodes are killed; otherwise read what the program wrote to standard error",
     ),
     of(
@@ -368,25 +368,25 @@ pub(super) const CODES: &[Code] = &[
     of(
         CALL,
         "unsupported",
-        "the target does not support this call",
-        "remove the call from the workload",
+        "the target does not support this operation",
+        "remove the operation from the workload",
     ),
     of(
         CALL,
         "unavailable",
-        "the target said that it is unavailable, so the call did not take effect",
+        "the target said that it is unavailable, so the operation did not take effect",
         "this is normal without a majority",
     ),
     of(
         CALL,
         "strange-answer",
-        "schism's client does not recognize this answer from the target, so the call may have taken effect",
+        "schism's client does not recognize this answer from the target, so the operation may have taken effect",
         "read the error's text in the report's table of errors",
     ),
     of(
         CALL,
         "not-leader",
-        "the node is not the leader, so the call did not take effect",
+        "the node is not the leader, so the operation did not take effect",
         "this is normal during an election",
     ),
     of(
@@ -410,7 +410,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         CALL,
         "orphan",
-        "the history has the end of a call, but not its start, so the file is damaged",
+        "the history has the end of an operation, but not its start, so the file is damaged",
         "check that line of the file",
     ),
     of(

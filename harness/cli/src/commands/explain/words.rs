@@ -1,5 +1,5 @@
-//! The glossary of `schism explain`, for terms other than the codes of anomalies: consistency levels, faults, checkers, and words
-//! in reports, such as `p99`.
+//! The glossary of `schism explain`, for terms other than the codes of anomalies: consistency levels, faults, checkers, and the
+//! terms of the manual.
 
 use std::str::FromStr as _;
 
@@ -28,10 +28,9 @@ pub(super) fn text(word: &str) -> Option<String> {
     let terms = TERMS.iter().filter(|(term, _)| plain(term) == word);
     let terms = terms.map(|(term, words)| format!("{term}: term\n{words}.\n"));
     let kinds = Kind::ALL.iter().filter(|kind| plain(kind.word()) == word);
-    let spelled = SPELLINGS.iter().filter(|(name, ..)| *name == word);
-    let spelled = spelled.filter_map(|(name, place, term)| {
-        Some(format!("{name}, {place}: {term}\n{}.\n", meaning(term)?))
-    });
+    let spelled = SPELLINGS.iter().filter(|(name, _)| *name == word);
+    let spelled =
+        spelled.filter_map(|(name, term)| Some(format!("{name}: {term}\n{}.\n", meaning(term)?)));
     let all = named.chain(terms).chain(kinds.map(fault)).chain(spelled);
     let all: Vec<String> = all.chain(promise(&word)).chain(checker(&word)).collect();
     (!all.is_empty()).then(|| all.join("\n"))
@@ -43,7 +42,7 @@ pub(super) fn all() -> Vec<&'static str> {
     let promises = analysis::all().flat_map(|subject| (subject.expects)());
     let terms = TERMS.iter().map(|(term, _)| *term);
     let kinds = Kind::ALL.iter().map(|kind| kind.word());
-    let spelled = SPELLINGS.iter().map(|(name, ..)| *name);
+    let spelled = SPELLINGS.iter().map(|(name, _)| *name);
     promises.chain(terms).chain(kinds).chain(spelled).collect()
 }
 
@@ -54,7 +53,7 @@ fn plain(word: &str) -> String {
 fn fault(kind: &Kind) -> String {
     let about = kind.about();
     format!(
-        "{kind}: a fault\nit {}.\n  needs        {}\n  seen by      {}\n  undone by    {}\n  excuses      {}\n",
+        "{kind}: a fault\nit {}.\n  needs        {}\n  seen by      {}\n  undone by    {}\n  explains      {}\n",
         about.does,
         about.needs,
         about.verified,
@@ -70,7 +69,7 @@ fn promise(word: &str) -> Option<String> {
     if asked.is_empty() {
         return None;
     }
-    let mut text = format!("{word}: promise of a system\n");
+    let mut text = format!("{word}: consistency model of a system\n");
     match Level::from_str(word) {
         Ok(level) => {
             let excluded = Anomaly::ALL.into_iter().filter(|a| a.excluded_by(level));
@@ -155,36 +154,31 @@ fn of_level(level: Level) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::reference_pages::generated::assert_page;
+
+    fn table(heading: &str, rows: &[(&str, &str)]) -> String {
+        let rows = rows.iter().map(|(a, b)| format!("| {a} | {b} |\n"));
+        format!("\n| {heading} |\n|---|---|\n{}", String::from_iter(rows))
+    }
 
     #[test]
     fn the_reference_page_of_terms_is_what_explain_says() {
-        let levels = Level::ALL.map(|level| (level.name(), of_level(level)));
-        let faults = Kind::ALL
-            .iter()
-            .map(|kind| (kind.word(), kind.about().does));
-        let table = |heading: &str, rows: &[(&str, &str)]| {
-            let rows = rows
-                .iter()
-                .map(|(word, meaning)| format!("| {word} | {meaning} |\n"));
-            format!(
-                "\n## {heading}\n\n| word | meaning |\n|---|---|\n{}",
-                String::from_iter(rows)
-            )
-        };
-        let spellings = SPELLINGS
-            .iter()
-            .map(|(name, place, term)| format!("| `{name}` | {place} | {term} |\n"));
         let page = [
-            "`schism explain WORD` prints each of these. [How it works](../guides/how-it-works.md) has the twelve that you need first, \
-             and\n[Anomalies](anomalies.md) has the codes of findings.\n".to_owned(),
-            table("Terms", TERMS),
-            "\n## Names in flags, keys and steps\n\nSome names have two meanings, or differ from the manual's term.\n\n\
-             | name | where | term |\n|---|---|---|\n".to_owned(),
-            spellings.collect(),
-            table("Isolation levels", &levels),
-            table("Faults", &Vec::from_iter(faults)),
-        ]
-        .concat();
-        crate::reference_pages::generated::assert_page("glossary.md", "Glossary", &page);
+            "`schism explain TERM` prints each of these. [How it works](../guides/how-it-works.md) has the twelve that you need first.\n\
+             [Anomalies](anomalies.md), [isolation levels](isolation-levels.md) and [faults](faults.md) have their own pages.\n",
+            &table("term | meaning", TERMS),
+            "\n## Names in flags, keys and steps\n\nFiles and JSON have other names for some terms.\n",
+            &table("name | term", SPELLINGS),
+        ];
+        assert_page("glossary.md", "Glossary", &page.concat());
+    }
+
+    #[test]
+    fn the_reference_page_of_isolation_levels_is_what_explain_says() {
+        let levels = Level::ALL.map(|level| (level.name(), of_level(level)));
+        let page = "`--expect LEVEL` holds transactions to one of these levels. `schism explain LEVEL` also lists the [anomalies](anomalies.md) that it excludes.\n"
+            .to_owned()
+            + &table("level | meaning", &levels);
+        assert_page("isolation-levels.md", "Isolation levels", &page);
     }
 }

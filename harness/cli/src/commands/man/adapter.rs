@@ -8,7 +8,7 @@ use super::adapter_keys::sections;
 const PARTS: [(&str, &str, &str); 12] = [
     (
         "OVER HTTP",
-        "Each call becomes one request. schism replaces {key}, {value}, {from} and {to}, and escapes them in paths. In json, a \
+        "Each operation becomes one request. schism replaces {key}, {value}, {from} and {to}, and escapes them in paths. In json, a \
          string that consists of a single placeholder stays a number. value is a JSONPath (RFC 9535) to an integer, to a string \
          that contains one, or to null, which means absent; without value, the whole answer is the number. absent lists the statuses \
          that mean that the key does not exist, and mismatch lists the statuses for a cas that found another value. headers may contain ${env:NAME} for secrets. cas is optional.",
@@ -22,9 +22,9 @@ const PARTS: [(&str, &str, &str); 12] = [
          are served. If two workloads have functions with the same names, such as a set and a counter, put the functions \
          under the names of their workloads, as below. The placeholders are {key} and {value}; for a transfer {from}, {to} \
          and {amount}; and everywhere {space}, a name that no other run uses. prepare is called once before all other \
-         calls, and its placeholders are the workload's settings; if it has \"each: accounts\", it is called once for every number \
-         from 0 to accounts - 1, and {each} is that number. value may match several places, such as $.items[*].id, and is then a list. mismatch means that a \
-         call was refused; for prepare, it means that the work was already done.",
+         operations, and its placeholders are the workload's settings; if it has \"each: accounts\", it is called once for every number \
+         from 0 to accounts - 1, and {each} is that number. value may match several places, such as $.items[*].id, and is then a list. mismatch means that an \
+         operation was refused; for prepare, it means that the work was already done.",
         "ops:\n  bank:\n    prepare:  { put: \"/{space}/{each}\", each: accounts, json: { balance: \"{balance}\" }, mismatch: 409 }\n    read:     \
          { get: \"/{space}\", value: \"$.accounts\" }     # {\"0\": 100, \"1\": 100}\n    transfer: { post: \"/{space}\", json: { from: \
          \"{from}\", to: \"{to}\", amount: \"{amount}\" }, mismatch: 409 }\n  counter:\n    add:  { post: \"/{space}/sum\", json: \"{value}\" \
@@ -32,7 +32,7 @@ const PARTS: [(&str, &str, &str); 12] = [
     ),
     (
         "TRANSACTIONS OF SEVERAL REQUESTS",
-        "Under list-append, rw-register or bank, transaction makes each call from begin, a request for each step, and commit. keep \
+        "Under list-append, rw-register or bank, transaction builds each operation from begin, a request for each step, and commit. keep \
          takes values from an answer for the later requests. Any error before the commit is fail. The answer to the commit follows outcomes.",
         "ops:\n  list-append:\n    transaction:\n      begin:  { post: /txns, keep: { id: $.id } }\n      read:   \
          { get: \"/txns/{id}/{space}/{key}\", value: $.value, absent: 404 }\n      append: { post: \"/txns/{id}/{space}/{key}\", json: \"{value}\" }\n      commit: \
@@ -40,17 +40,17 @@ const PARTS: [(&str, &str, &str); 12] = [
     ),
     (
         "OUTCOMES",
-        "Each call ends as ok; as fail, if it certainly did not take effect and never will; or as info, if it may have taken \
+        "Each operation ends as ok; as fail, if it certainly did not take effect and never will; or as info, if it may have taken \
          effect. A single status, such as 202, has priority over its class, such as 2xx, and your lists have priority over the defaults, which are \
          shown here. Anything that is not listed is info. A read without a result is fail, which is always safe. \
-         timeout: 2s sets a time limit for requests; without it, the run's op_timeout ends a call as info.",
+         timeout: 2s sets a time limit for requests; without it, the run's op_timeout ends an operation as info.",
         "outcomes:\n  ok: 2xx\n  fail: [refused, 400, 401, 403, 405]\n  info: [timeout, reset, 202, 429, 5xx]",
     ),
     (
         "WITH A BUILT-IN CLIENT",
         "Instead of ops, client names the protocol that the server speaks: postgres, mysql, redis, kafka, mongodb, etcd, nats or \
          zookeeper. As a map, it takes name, user, password, the options of that target, and inherit, which may list the original's \
-         caveats and excuses. port, promises and recovers_within default to the original's.",
+         documented behaviour and expected failures. port, promises and recovers_within default to the original's.",
         "adapter: mydb\nclient: { name: postgres, user: admin, isolation: repeatable-read, inherit: [caveats] }",
     ),
     (
@@ -64,9 +64,9 @@ const PARTS: [(&str, &str, &str); 12] = [
         "Instead of ops, stdio names a program. schism starts it in the folder of the file, once for each client. The program reads lines of \
          JSON from standard input and writes its answers to standard output, and nothing else. Its standard error is kept in the \
          run's folder adapter/, next to copies of this file and of the program, without anything that looks like a secret; schism \
-         run -v shows the standard error live. Unknown fields in a line are not an error. If a call misses its deadline, or if the program \
-         exits, the call is info, and schism restarts the program. Unless run.concurrency is set, there are at most 24 clients, or one for each \
-         node. If a call went to another node than addr, its answer may say so in the field node, with a name or an entry of nodes.",
+         run -v shows the standard error live. Unknown fields in a line are not an error. If an operation misses its deadline, or if the program \
+         exits, the operation is info, and schism restarts the program. Unless run.concurrency is set, there are at most 24 clients, or one for each \
+         node. If an operation went to another node than addr, its answer may say so in the field node, with a name or an entry of nodes.",
         "adapter: mydb\nport: 7000\nstdio: python3 adapter.py\n\n\
          schism sends  {\"hello\":{\"v\":1,\"node\":\"n1\",\"addr\":\"10.0.0.1:7000\",\"nodes\":[\"10.0.0.1:7000\"],\"deadline_ms\":5000}}\n\
          program says  {\"ready\":{\"v\":1,\"ops\":[\"read\",\"write\",\"cas\"]}}\n\
@@ -84,8 +84,8 @@ const PARTS: [(&str, &str, &str); 12] = [
         "A program that answers with version 2 lists workloads as its ops. The first line from schism has the fields \
          workload and space. workload is null if schism only asks which workloads are served. space is a name that no other run \
          uses; use it for a table, a prefix or a file. prepare comes \
-         before all other calls, one or more times, with the workload's settings; it must preserve existing data. Calls and \
-         results have the same format as in history.jsonl. A call has the fields f and value, and also key if there are several \
+         before all other operations, one or more times, with the workload's settings; it must preserve existing data. Operations and \
+         results have the same format as in history.jsonl. An operation has the fields f and value, and also key if there are several \
          objects. schism new --workload NAME \
          creates such a program.",
         "schism sends  {\"hello\":{\"v\":1,\"versions\":[1,2],\"workload\":\"bank\",\"space\":\"s4f2a91c07b3e\",\"addr\":\"10.0.0.1:7000\",…}}\n\
@@ -121,7 +121,7 @@ const PARTS: [(&str, &str, &str); 12] = [
         "CORRUPT VALUES",
         "A stored value that no client could have written fails the run with corrupt-value. By default, this is a successful answer \
          of the expected form that has a text or a fraction in place of a number. An error status and an answer of another form fail \
-         only the call. A successful answer that cannot be parsed fails the run with malformed-answer, unless a fault may explain it. In a request, corrupt lists the statuses with which the database reports \
+         only the operation. A successful answer that cannot be parsed fails the run with malformed-answer, unless a fault may explain it. In a request, corrupt lists the statuses with which the database reports \
          a damaged value. unreadable says what a successful answer without a readable value means: auto (the default), corrupt, or \
          strange, which never fails the run. A program replies {\"id\":2,\"corrupt\":\"4x2\"} for such a value, and info for any \
          other response that it cannot read.",
@@ -142,10 +142,10 @@ const PARTS: [(&str, &str, &str); 12] = [
     ),
     (
         "TESTING AN ADAPTER",
-        "schism adapter try shows one call: the request, the answer, the outcome, and the rule that decided the outcome. schism adapter test \
+        "schism adapter try shows one operation: the request, the answer, the outcome, and the rule that decided the outcome. schism adapter test \
          runs twelve checks for a register, and six for every other workload that is served. The most important check drops the \
-         answers to calls that the node carried out, and then checks whether the adapter reports fail for any of them. Reporting fail for \
-         a call that took effect makes a correct database look broken.",
+         answers to operations that the node carried out, and then checks whether the adapter reports fail for any of them. Reporting fail for \
+         an operation that took effect makes a correct database look broken.",
         "schism adapter try ./mydb.http.yaml read key=1\nschism adapter test ./mydb.http.yaml\nschism run ./mydb.http.yaml --lab 5 \
          --faults partition,kill",
     ),

@@ -51,7 +51,7 @@ const VALUES: [(&str, &str); 15] = [
     ),
     (
         "{{ to }}",
-        "The new leader in `move_leader`, or the destination of a chore, with `name`, `address` and `index`.",
+        "The new leader in `move_leader`, or the destination of an admin operation, with `name`, `address` and `index`.",
     ),
     (
         "{{ role }}, {{ group }}",

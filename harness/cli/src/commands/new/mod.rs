@@ -233,7 +233,7 @@ const OPS: &str = r#"ops:                    # all options: schism man adapter.y
   cas:   { post: "/kv/{key}/cas", json: { from: "{from}", to: "{to}" }, mismatch: [409, 412] }
 "#;
 
-const OUTCOMES: &str = r#"outcomes:               # the defaults; any other result counts as info: the call may have taken effect
+const OUTCOMES: &str = r#"outcomes:               # the defaults; any other result counts as info: the operation may have taken effect
   ok: 2xx
   fail: [refused, 400, 401, 403, 405]
   info: [timeout, reset, 202, 429, 5xx]

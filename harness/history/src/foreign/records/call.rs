@@ -239,7 +239,7 @@ impl Call {
             written => Some(time(written).ok_or_else(|| wrong(Role::End, TIME))?),
         };
         if end.is_some_and(|end| end < start) {
-            return Err(wrong(Role::End, "a call cannot end before its start"));
+            return Err(wrong(Role::End, "an operation cannot end before its start"));
         }
         let caller = match columns.name(Role::Client) {
             None => Caller::Process(0),
@@ -254,7 +254,7 @@ impl Call {
             written => Some(Said::of(written).ok_or_else(|| {
                 wrong(
                     Role::Status,
-                    "an outcome must be ok, fail (the call took no effect) or unknown",
+                    "an outcome must be ok, fail (the operation took no effect) or unknown",
                 )
             })?),
         };
@@ -281,7 +281,10 @@ impl Call {
             (_, Some(error), _) if Said::of_word(error) == Some(Said::Absent) => Said::Absent,
             (_, Some(_), _) => Said::Unknown,
             (Some(_), ..) if end.is_none() => {
-                return Err(wrong(Role::End, "a call that succeeded must have an end"));
+                return Err(wrong(
+                    Role::End,
+                    "an operation that succeeded must have an end",
+                ));
             }
             _ if end.is_none() => Said::Unknown,
             (_, _, Datum::Bool(false)) if conditional => Said::Fail,

@@ -92,7 +92,7 @@ pub(super) fn paired(rows: &mut Vec<Row>) -> Result<Option<Clock>, ForeignError>
             // Without ids, the finish of a client's second call could be taken for that of its first.
             if let Some(earlier) = open.insert(call, rows.len()) {
                 return Err(event.wrong(format!(
-                    "the call of line {} has not finished, and has the same client and id as this one; give each call its own \"id\"",
+                    "the operation of line {} has not finished, and has the same client and id as this one; give each operation its own \"id\"",
                     rows[earlier].place.line
                 )));
             }

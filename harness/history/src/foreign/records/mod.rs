@@ -108,8 +108,8 @@ impl Form {
             ops.iter_mut().for_each(|(op, _)| op.time = None);
         }
         let why = match paired {
-            Some(_) => format!("{notation}: a start and a finish for each call"),
-            None => format!("{notation}: a record for each call"),
+            Some(_) => format!("{notation}: a start and a finish for each operation"),
+            None => format!("{notation}: a record for each operation"),
         };
         let records = Records {
             ops,
@@ -130,7 +130,9 @@ fn assign_processes(calls: &mut [Call], is_named: bool) -> Option<String> {
         for (number, call) in (0..).zip(calls) {
             call.caller = Caller::Process(number);
         }
-        return Some("the records name no client, so each call has a process of its own".into());
+        return Some(
+            "the records name no client, so each operation has a process of its own".into(),
+        );
     }
     // For each client: its processes, each with the end of its last call.
     let mut processes: BTreeMap<Caller, Vec<(Caller, call::Time)>> = BTreeMap::new();
@@ -154,7 +156,7 @@ fn assign_processes(calls: &mut [Call], is_named: bool) -> Option<String> {
     }
     (moved > 0).then(|| {
         format!(
-            "{moved} calls touch or overlap an earlier call of their client; they count as concurrent with it, and their processes are numbered from {OVERLAPPING}"
+            "{moved} operations touch or overlap an earlier operation of their client; they count as concurrent with it, and their processes are numbered from {OVERLAPPING}"
         )
     })
 }
@@ -166,13 +168,13 @@ fn counts(calls: &[Call]) -> impl Iterator<Item = String> + use<> {
         let (count, line) = (1 + unknown.count(), first.place.line);
         let why = first.error.as_ref().map_or_else(String::new, short);
         format!(
-            "{count} calls may or may not have taken effect, such as that in line {line}: {why}"
+            "{count} operations may or may not have taken effect, such as that in line {line}: {why}"
         )
     });
     let instant = |call: &&Call| call.kind == Kind::Ok && call.start == call.end;
     let instant = calls.iter().filter(instant).count();
     let coarse = (2 * instant > calls.len()).then(|| {
-        format!("{instant} calls end at the time of their start; a finer clock would show more of their order")
+        format!("{instant} operations end at the time of their start; a finer clock would show more of their order")
     });
     unknown.into_iter().chain(coarse)
 }

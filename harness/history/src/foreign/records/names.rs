@@ -159,7 +159,7 @@ impl Columns {
         }
         let all = self.known.iter().map(|(_, name)| name).chain(&self.others);
         Err(ForeignError::Unrecognized(brief(format!(
-            "no field is named like the {} of a call; the fields are: {}",
+            "no field is named like the {} of an operation; the fields are: {}",
             missing.join(" or the "),
             listed(all)
         ))))

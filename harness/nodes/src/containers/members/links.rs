@@ -107,7 +107,7 @@ impl Guess {
                 return Ok(());
             }
             if let Some(stopped) =
-                Signals::watch()?.failure("stopped before the first call to the target")
+                Signals::watch()?.failure("stopped before the first operation to the target")
             {
                 return Err(stopped);
             }
