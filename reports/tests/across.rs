@@ -5,8 +5,9 @@ use history::fault::{FaultEvent, FaultId, FaultSpan, FaultStep};
 use schism_reports::{
     RunMeta,
     across::{
-        Baseline, Board, Campaign, Campaigns, Ending, Entry, Files, Grid, Health, Index, Night,
-        Outcome, Overview, Planned, RunFiles, Status, Trend, index_page, track_record,
+        Baseline, Board, Campaign, Campaigns, Ending, Entry, Files, Fingerprint, Grid, Health,
+        Index, Night, Outcome, Overview, Planned, RunFiles, Status, Trend, index_page,
+        track_record,
     },
 };
 use serde_json::{Value, json};
@@ -372,6 +373,29 @@ fn the_last_night_leaves_out_earlier_ones_and_a_bug_is_gone_when_its_entry_is_st
         );
         let is_stale = !baseline.stale(today, &all.board).is_empty();
         assert_eq!(is_stale, baseline == &accepted && status == Status::Gone);
+    }
+}
+
+#[test]
+fn a_bug_that_goes_within_a_night_is_not_new_and_hides_no_other() {
+    let later = |n, entry| Entry {
+        started: night(0) + TimeDelta::minutes(n),
+        ..entry
+    };
+    let mut other = later(99, fail(99, "y"));
+    other.case = "bank-etcd".to_owned();
+    other.findings[0].fingerprint = Fingerprint::new("bank-etcd", "", "", []);
+    for (other, outcome, statuses) in [
+        (None, Outcome::Pass, &[Status::Gone][..]),
+        (Some(other), Outcome::Fail, &[Status::New, Status::Gone]),
+    ] {
+        let passes = (1..=Baseline::QUIET as i64).map(|n| later(n, pass(n)));
+        let index = Index::new(passes.chain([fail(0, "x")]).chain(other));
+        let today = night(0).date_naive();
+        let all = Overview::new(index, Vec::new(), &Baseline::default(), today);
+        let last = Night::new(&all, Files::ALL);
+        assert_eq!(last.outcome(), Some(outcome));
+        assert_eq!(Vec::from_iter(last.bugs.iter().map(|it| it.0)), statuses);
     }
 }
 

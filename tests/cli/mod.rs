@@ -184,7 +184,7 @@ fn a_completion_without_a_call_is_named_by_line() {
         .schism(&["check", "h.jsonl"])
         .code(2)
         .says("h.jsonl:1")
-        .says("never made");
+        .says("never invoked");
 }
 
 #[test]

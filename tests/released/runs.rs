@@ -65,7 +65,7 @@ fn assert_same_checks(recorded: &Value, today: &Value) {
         let counts = counts.filter(|_| OF_THE_RECORD.contains(&name));
         // Earlier releases counted the calls to the sides of a partition by their beginnings, in `cap` and again in `coverage`.
         let of_sides =
-            |what: &str| what.starts_with("operations to {") || what.ends_with(" under partition");
+            |what: &str| what.starts_with("calls to {") || what.ends_with(" under partition");
         let counts = counts.filter(|it| !of_sides(text(&it[0])));
         Vec::from_iter(counts.map(|it| it[1].clone()))
     };

@@ -35,11 +35,7 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
     let text = |value: &Value| value.as_str().expect("text").to_owned();
     page.is_whole("FAIL").says(&[
         "linearizable means",
-        text(&verdict["story"])
-            .lines()
-            .last()
-            .and_then(|it| it.split(". ").next())
-            .expect("a story"),
+        "received 786 operations in 14.5 s on 16 keys: 779 succeeded, 6 failed",
         "Acknowledged data is missing from reads after ",
         "missed by",
         "What happened",

@@ -54,7 +54,7 @@ fn sentence(finding: &Finding, faults: &[FaultSpan]) -> Option<String> {
     let quoted = lines[..lines.len().min(QUOTED)].join(", ");
     Some(format!(
         " The power failure at {} took from {node}: {quoted}{more}.",
-        failure.began
+        failure.injected.unwrap_or(failure.began)
     ))
 }
 
@@ -97,5 +97,20 @@ mod tests {
         assert_eq!(said("diverged", &["n1", "n2", "n3"]).unwrap(), "n1: “b”.");
         assert_eq!(said("lost-write", &[]).unwrap(), "n2: “d”.");
         assert_eq!(said("stale-read", &[]), None);
+    }
+
+    #[test]
+    fn a_power_failure_is_not_dated_before_the_writes_that_it_took() {
+        let injected = Nanos(1_200_000_000);
+        let slow = FaultSpan {
+            injected: Some(injected),
+            ..failure(1, &[["n1", "a"]])
+        };
+        let lost = Finding {
+            until: Nanos(2_000_000_000),
+            ..Finding::new("lost-write")
+        };
+        let said = sentence(&lost, &[slow]).unwrap();
+        assert!(said.contains(&injected.to_string()), "{said}");
     }
 }

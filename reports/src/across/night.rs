@@ -109,11 +109,11 @@ impl<'a> Night<'a> {
         );
         activities.sort_by_key(|it| it.outcome);
         let status = |bug: &Bug| match (is_recent(bug.last()), &bug.standing) {
+            _ if bug.gone.is_some() => Status::Gone,
             (true, Standing::New) if bug.is_doubtful => Status::Doubtful,
             (true, Standing::New) => Status::New,
             (true, Standing::Expired(_)) => Status::Expired,
             (true, Standing::TooOften(_)) => Status::TooOften,
-            _ if bug.gone.is_some() => Status::Gone,
             (_, Standing::Known) => Status::Known,
             (_, Standing::Expired(_)) => Status::Outdated,
             _ => Status::Unseen,
@@ -134,9 +134,13 @@ impl<'a> Night<'a> {
         }
     }
 
-    /// Returns the worst outcome of its hunts and runs, if it has any.
+    /// Returns the worst outcome of its hunts and runs, if it has any. Failures do not count once all their bugs are gone.
     pub fn outcome(&self) -> Option<Outcome> {
-        self.activities.first().map(|it| it.outcome)
+        let has = |status| self.bugs.iter().any(|it| it.0 == status);
+        let failing = [Status::New, Status::Expired, Status::TooOften];
+        let is_mended = has(Status::Gone) && !failing.into_iter().any(has);
+        let mut outcomes = self.activities.iter().map(|it| it.outcome);
+        outcomes.find(|it| !is_mended || *it != Outcome::Fail)
     }
 
     /// Returns the class that colours its headline.
@@ -231,7 +235,10 @@ impl<'a> Night<'a> {
             }
         };
         let bugs = self.bugs.iter().map(|(status, bug)| {
-            let notes = [bug.absence(), bug.acceptance()].into_iter().flatten();
+            let perhaps = (bug.perhaps.as_ref()).map(|it| format!("perhaps the same as {it}"));
+            let notes = [perhaps, bug.absence(), bug.acceptance()]
+                .into_iter()
+                .flatten();
             let notes = String::from_iter(notes.map(|it| format!("; {it}")));
             [
                 status.word().to_owned() + &notes,

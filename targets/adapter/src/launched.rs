@@ -60,7 +60,7 @@ impl Launched {
         let (Some(launch), Some(release)) = (file.launch.clone(), file.release().cloned()) else {
             return Err(format!(
                 "{name} does not say how to start a node. Add `launch: {{ command: \"{name} --listen {{address}}:{{port}}\" }}` to its \
-                 file, or run without a cluster and without faults, against nodes that are already running. The program of a library needs only {{data}} \
+                 file, name its images with --compose FILE beside --lab, or run without a cluster and without faults, against nodes that are already running. The program of a library needs only {{data}} \
                  among its words in `stdio`",
             ));
         };

@@ -182,7 +182,8 @@ impl Editor<'_> {
             .or_else(|| first(&self.recorded))
             .ok_or_else(|| {
                 Failure::usage(format!(
-                    "no run has a finding {id}; `schism index` lists all findings"
+                    "no run has a finding {id}; `schism index` lists all findings. For a finding of a CI job, first unpack \
+                     its artifact into the folder of runs"
                 ))
             })?;
         let run = self.recorded.entries[run].clone();

@@ -14,9 +14,12 @@ pub(crate) fn node(args: &[String]) -> ExitCode {
     #[cfg(feature = "agent")]
     {
         let all: Vec<OsString> = args.iter().map(OsString::from).collect();
+        // An agent panics if schism dies before it has read the answer. That must not leave a report on the user's host.
+        let report = std::panic::take_hook();
         if let Some(code) = agent::node_main(&all) {
             return code;
         }
+        std::panic::set_hook(report);
     }
     let rest: Vec<OsString> = args.iter().skip(1).map(OsString::from).collect();
     match args.first().map(String::as_str) {

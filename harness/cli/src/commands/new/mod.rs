@@ -76,7 +76,13 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     // The created program uses SQLite, which has no server. So the port is commented out, unless schism is to start a server.
     let served = program.is_none() || args.launch.is_some() || !args.compose.is_empty();
     let unless_served = if served { "" } else { "# " };
-    let port = at.address.port;
+    let port = match args.compose.is_empty() {
+        true => at.address.port.to_string(),
+        false => format!(
+            "{}    # the port inside the containers, not the one that they publish",
+            at.address.port
+        ),
+    };
     let launch = match &args.launch {
         Some(command) => format!(
             "launch:\n  command: {}\n{}",

@@ -12,7 +12,8 @@ use files::secrets::{self, spot};
 use image::SHARED;
 use store::recorded::remains::COPIED;
 
-use super::{Part, Role, roles::has_word, service::Condition};
+use super::{Part, Role, service::Condition};
+use crate::containers::members::has_word;
 
 /// The folder of a container on its node.
 pub(super) const HOME: &str = "/var/lib/schism-compose";

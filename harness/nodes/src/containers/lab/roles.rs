@@ -9,7 +9,7 @@ use registry::CONTAINERS;
 use super::{Part, Role, Sought, service::Condition};
 use crate::containers::{
     inspect::Found,
-    members::{self, Choice},
+    members::{self, COPIES, Choice, has_word, same_image},
     programs::Runs,
 };
 
@@ -20,15 +20,9 @@ const CONSUL: (u16, &str) = (8500, "consul");
 /// Words for a tool that only uses the system.
 const TOOLS: &str = "admin app backup box cli client commander connect console consumer dashboard exporter express insight manager \
     producer redisinsight rest schema ui web";
-/// Words for a server with a copy of the data.
-const COPIES: &str = "follower leader master primary replica secondary slave standby";
 
 /// What a member should be like. It is dropped if no server is.
 type Wish<'a> = &'a dyn Fn(&Part, &Found) -> bool;
-
-pub(super) fn has_word(text: &str, words: &str) -> bool {
-    members::words(text).any(|word| words.split(' ').any(|it| it == word))
-}
 
 impl Part {
     /// Returns its name and that of its image.
@@ -166,7 +160,7 @@ pub(super) fn assign(all: &mut [Part], sought: &Sought) -> Result<(), String> {
         let is_used = chosen
             .iter()
             .any(|it| it.0.needs.contains(&part.service.name) || it.0.calls(part));
-        let is_akin = chosen.iter().any(|it| it.1.image() == one.image())
+        let is_akin = chosen.iter().any(|it| same_image(it.1, one))
             && !has_word(&part.service.name, TOOLS)
             && part.runs(sought.port) != Runs::Nothing;
         roles.push(match () {
@@ -251,7 +245,7 @@ fn members(all: &[Part], found: &[Found], sought: &Sought) -> Result<Choice, Str
     // A server may lack the hint that its peers have.
     servers.retain(|it| {
         pool.iter()
-            .any(|hinted| hinted.1.image() == it.1.image() || members::namesakes(hinted.1, it.1))
+            .any(|hinted| same_image(hinted.1, it.1) || members::namesakes(hinted.1, it.1))
     });
     let mut choice = match sought.members.is_empty() {
         true => choose(
@@ -269,7 +263,7 @@ fn members(all: &[Part], found: &[Found], sought: &Sought) -> Result<Choice, Str
     };
     for (part, one) in servers.into_iter().filter(|_| sought.members.is_empty()) {
         let is_peer = |it: &Found| {
-            it.image() == one.image()
+            same_image(it, one)
                 && (members::namesakes(it, one) || has_word(&part.service.name, COPIES))
         };
         if !is_chosen(&choice, one) && choice.members.iter().any(is_peer) {

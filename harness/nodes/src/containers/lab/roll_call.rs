@@ -9,12 +9,15 @@ use process::signals::Signals;
 
 use super::{
     Part, Project, Role,
-    roles::has_word,
     runtime::{Composed, Placed},
 };
 use crate::{
     cluster::runtime::Runtime as _,
-    containers::{members, members::Sockets, programs::Runs},
+    containers::{
+        members,
+        members::{Sockets, has_word},
+        programs::Runs,
+    },
 };
 
 /// The time for a supposed member to answer, and for another server to join the members after that.

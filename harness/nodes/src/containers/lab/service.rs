@@ -378,6 +378,8 @@ impl Service {
             "State": { "Status": if ends { "exited" } else { "running" } },
             "Path": String::from_iter(argv.first().cloned()),
             "Args": argv.get(1..),
+            // Services with the same `build` get the same image.
+            "Image": String::from_iter(self.said.get("build").map(Value::to_string)),
             "Config": { "Image": self.text("image").unwrap_or(self.name.clone()), "ExposedPorts": ports("expose"), "Labels": labels },
             "HostConfig": { "PortBindings": ports("ports") },
             "NetworkSettings": { "Ports": ports("ports") },

@@ -143,6 +143,12 @@ fn each_service_gets_its_role() {
             "members: n1 is f0:6379, n2 is f1:6379; running beside them: load",
         ),
         (
+            "kv",
+            8080,
+            "primary: { build: ., ports: ['18080:8080'] }, replica1: { build: . }, replica2: { build: . }, site: { build: site }",
+            "members: n1 is primary:8080, n2 is replica1:8080, n3 is replica2:8080; running beside them: site",
+        ),
+        (
             "patroni",
             5432,
             "etcd1: { image: patroni, command: etcd }, etcd2: { image: patroni, command: etcd }, haproxy: { image: patroni, ports: [5000] }, \

@@ -36,6 +36,9 @@ const PROXIES: [&str; 11] = [
     "traefik",
 ];
 
+/// Words for a server with a copy of the data.
+pub(super) const COPIES: &str = "follower leader master primary replica secondary slave standby";
+
 /// A port that is at most this far from the usual client port is taken for a member's variant of it, like 9093 for 9092.
 const NEAR: u16 = 20;
 
@@ -170,7 +173,10 @@ impl Choice {
 /// Finds the members if `only` is the one server that publishes the usual port. Returns `None` in doubt.
 fn with_peers<'a>(only: &'a Found, servers: &[&'a Found], usual: u16) -> Option<Vec<&'a Found>> {
     let peers = those(servers, |found| {
-        namesakes(found, only) && (same_image(found, only) || found.program() == only.program())
+        let is_alike = same_image(found, only) || found.program() == only.program();
+        // A file does not name the program of most images.
+        let is_known = same_image(found, only) || !only.program().0.is_empty();
+        is_alike && (namesakes(found, only) || is_known && has_word(found.service(), COPIES))
     });
     if peers.len() > 1 {
         return Some(peers);
@@ -274,8 +280,14 @@ pub(super) fn stem(service: &str) -> &str {
     stem.trim_end_matches(|c: char| !c.is_alphabetic())
 }
 
-fn same_image(a: &Found, b: &Found) -> bool {
-    a.image() == b.image()
+/// Compose gives an image a name for each service that builds it.
+pub(super) fn same_image(a: &Found, b: &Found) -> bool {
+    a.image() == b.image() || !a.image_id.is_empty() && a.image_id == b.image_id
+}
+
+/// Returns whether a text has one of these words, which are separated by spaces.
+pub(super) fn has_word(text: &str, wanted: &str) -> bool {
+    words(text).any(|word| wanted.split(' ').any(|it| it == word))
 }
 
 pub(super) fn words(name: &str) -> impl Iterator<Item = String> {

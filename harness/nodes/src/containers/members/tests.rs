@@ -146,6 +146,14 @@ fn a_stopped_member_is_no_set_up_container() {
 }
 
 #[test]
+fn replicas_need_not_publish_a_port() {
+    let primary = "primary shop_primary run=kv 8080";
+    let replicas = "replica1 shop_replica1 run=kv +8080, replica2 shop_replica2 run=kv +8080";
+    let all = format!("{primary}, {replicas}, cache-replica redis");
+    chooses(8080, &all, "primary:8080 replica1:8080 replica2:8080");
+}
+
+#[test]
 fn other_services_stay_out() {
     chooses(5432, "db pg 5432, web1 app, web2 app, web3 app", "db:5432");
     chooses(
