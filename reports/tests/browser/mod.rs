@@ -360,7 +360,7 @@ fn said(browser: &mut Browser) -> String {
 
 fn index(browser: &mut Browser) -> u32 {
     let said =
-        browser.eval("/Call (\\d+)/.exec(document.getElementById('x-picked').textContent)[1]");
+        browser.eval("/Operation (\\d+)/.exec(document.getElementById('x-picked').textContent)[1]");
     said.as_str()
         .and_then(|n| n.parse().ok())
         .expect("an index")
