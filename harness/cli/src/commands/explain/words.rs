@@ -53,7 +53,7 @@ fn plain(word: &str) -> String {
 fn fault(kind: &Kind) -> String {
     let about = kind.about();
     format!(
-        "{kind}: a fault\nit {}.\n  needs        {}\n  seen by      {}\n  undone by    {}\n  explains      {}\n",
+        "{kind}: a fault\nit {}.\n  needs        {}\n  seen by      {}\n  undone by    {}\n  explains     {}\n",
         about.does,
         about.needs,
         about.verified,
