@@ -32,8 +32,8 @@ jobs:
         run: echo "parts=$(.ci/nightly --names test measurement)" >>"$GITHUB_OUTPUT"
       - &part
         name: run the part
-        # Under these variables, schism would write annotations into the output that the tests read.
-        run: env -u CI -u GITHUB_ACTIONS .ci/nightly ${{ matrix.part }} || { tail -n 200 target/nightly/*/${{ matrix.part }}.log; exit 1; }
+        # Committed results do not count here. Under these variables, schism would write annotations into the output that the tests read.
+        run: rm -f .ci/results.json; env -u CI -u GITHUB_ACTIONS .ci/nightly ${{ matrix.part }} || { tail -n 200 target/nightly/*/${{ matrix.part }}.log; exit 1; }
       # An artifact keeps neither the modes of files nor their times.
       - run: tar --format posix -cPf target/${{ matrix.part }}.tar target/nightly ${{ matrix.files }}
       - uses: actions/upload-artifact@v6
@@ -82,6 +82,7 @@ jobs:
         with: { pattern: result-*, merge-multiple: true, path: target/results }
       - name: join the results
         run: |
+          rm -f .ci/results.json
           for result in target/results/*.tar; do
             tar -xf "$result" target/nightly
             case $result in */campaign-*)

@@ -385,8 +385,13 @@ fn a_bug_that_goes_within_a_night_is_not_new_and_hides_no_other() {
     let mut other = later(99, fail(99, "y"));
     other.case = "bank-etcd".to_owned();
     other.findings[0].fingerprint = Fingerprint::new("bank-etcd", "", "", []);
+    let unexplained = Entry {
+        findings: Vec::new(),
+        ..other.clone()
+    };
     for (other, outcome, statuses) in [
         (None, Outcome::Pass, &[Status::Gone][..]),
+        (Some(unexplained), Outcome::Fail, &[Status::Gone]),
         (Some(other), Outcome::Fail, &[Status::New, Status::Gone]),
     ] {
         let passes = (1..=Baseline::QUIET as i64).map(|n| later(n, pass(n)));

@@ -187,6 +187,31 @@ fn history(read: &str) -> String {
 }
 
 #[test]
+fn a_lab_joins_a_compose_file_of_this_machine_and_replaces_other_nodes() {
+    let shell = Shell::new();
+    shell.write("c.yaml", "");
+    for (cluster, flags, has_file) in [
+        ("{ compose: c.yaml }", "", true),
+        ("{ compose: c.yaml }", " --set cluster.compose=null", false),
+        ("{ compose: c.yaml, engine_host: far }", "", false),
+        ("{ compose: [], nodes: [a, b, c] }", "", false),
+    ] {
+        shell.write("s.yaml", &format!("target: etcd\ncluster: {cluster}\n"));
+        let line = format!("config show s.yaml --lab 3{flags}");
+        let shown = shell.schism(&Vec::from_iter(line.split(' '))).code(0).out;
+        let shown: serde_json::Value = serde_yaml::from_str(&shown).expect("YAML");
+        let cluster = &shown["cluster"];
+        assert_eq!(cluster["lab"], 3, "{cluster}");
+        assert_eq!(
+            cluster.to_string().contains("c.yaml"),
+            has_file,
+            "{cluster}"
+        );
+        assert!(cluster["nodes"][0].is_null(), "{cluster}");
+    }
+}
+
+#[test]
 fn config_origins_man_pages_schemas_and_completions_work() {
     let shell = Shell::new();
     shell.write("s.yaml", "target: embedded\nrun: { time: 3s }\n");

@@ -47,6 +47,20 @@ fn parts_share_a_build_and_only_those_without_a_pass_on_this_source_run_again() 
 
 #[test]
 #[ignore = "needs git and python3"]
+fn committed_results_count_on_another_machine_until_the_source_changes() {
+    let shell = Shell::new();
+    prepare(shell.path(), REPOSITORY);
+    assert_eq!(nightly(&shell, "jobs"), "0 build jobs");
+    prepare(shell.path(), "commit && rm -r target/nightly");
+    assert_eq!(nightly(&shell, "jobs fuzzing"), "0 build fuzzing");
+    prepare(shell.path(), "commit && rm -r target/nightly");
+    assert_eq!(nightly(&shell, "--table jobs fuzzing"), "0");
+    shell.write("Cargo.toml", "# changed");
+    assert_eq!(nightly(&shell, "--table jobs"), "1");
+}
+
+#[test]
+#[ignore = "needs git and python3"]
 fn a_rate_of_zero_is_a_measurement_and_broken_tries_are_none() {
     let shell = Shell::new();
     prepare(shell.path(), REPOSITORY);

@@ -182,6 +182,21 @@ fn settings_with_which_the_workflow_could_not_run_are_refused() {
 }
 
 #[test]
+#[ignore = "needs docker-compose"]
+fn a_new_adapter_has_the_port_behind_a_published_one() {
+    needs(&["docker-compose"]);
+    let shell = Shell::new();
+    let file = "services: { db: { image: kv, ports: ['127.0.0.1:18080:8080'] } }";
+    shell.write("compose.yaml", file);
+    for (name, given) in [("outer", 18080), ("inner", 8080)] {
+        let line = format!("new {name} --http localhost:{given} --compose compose.yaml");
+        shell.schism(&Vec::from_iter(line.split(' '))).code(0);
+        let adapter = yaml(&shell.path().join(name).join(format!("{name}.yaml")));
+        assert_eq!(adapter["port"], 8080);
+    }
+}
+
+#[test]
 #[ignore = "needs actionlint and shellcheck"]
 fn actionlint_accepts_all_workflows() {
     needs(&["actionlint", "shellcheck"]);

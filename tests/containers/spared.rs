@@ -1,6 +1,9 @@
 //! Tests that a run leaves the user's containers, networks, volumes and images as they are, unless it is told otherwise.
 
-use std::{process::Stdio, time::Duration};
+use std::{
+    process::{Child, Stdio},
+    time::Duration,
+};
 
 use crate::{
     containers::{Members, in_project},
@@ -24,6 +27,22 @@ impl Members {
     fn runs(&self, flags: &str) -> Ended {
         let line = format!("run etcd --time 2s --rate 100/s --progress none {flags}");
         self.schism(&Vec::from_iter(line.split(' ')))
+    }
+
+    /// Starts a long run, and returns when its clients work.
+    fn begins(&self, flags: &str) -> Child {
+        let before = self.latest("meta.json");
+        let line = format!("run etcd --time 5m --rate 20/s {flags}");
+        let mut command = self.shell.command(&Vec::from_iter(line.split(' ')));
+        command.stdout(Stdio::null()).stderr(Stdio::null());
+        let run = in_project(&mut command).spawn().expect("schism starts");
+        assert!(eventually(Duration::from_secs(120), || {
+            self.latest("meta.json") != before
+                && self
+                    .latest("history.jsonl")
+                    .is_some_and(|it| !it.is_empty())
+        }));
+        run
     }
 
     #[track_caller]
@@ -73,6 +92,13 @@ pub(crate) fn another_file_gets_a_project_of_its_own_and_todays_build(members: &
         assert!(members.read("nodes/n1/container.log").contains(name));
         assert_eq!(members.belongings(), before);
     }
+    let mut killed = members.begins("--compose test.yml --faults pause --set cluster.lease=5s");
+    killed.kill().expect("schism can be killed");
+    killed.wait().expect("schism exits");
+    assert_ne!(members.belongings(), before);
+    members.schism(&["heal", "latest"]).code(0);
+    assert_eq!(members.belongings(), before);
+    members.shell("test ! -e runs/latest/project.json");
     let on_files = BESIDE.replace("data:/data", "./files:/data");
     members.shell.write("test.yml", &on_files);
     members
@@ -85,16 +111,7 @@ pub(crate) fn another_file_gets_a_project_of_its_own_and_todays_build(members: &
 /// The user's stack must be running.
 pub(crate) fn a_live_run_keeps_its_containers_and_has_no_earlier_log(members: &Members) {
     const FLAGS: &str = "--compose docker-compose.yml --faults none --set cluster.lease=5s";
-    let (before, line) = (
-        members.latest("meta.json"),
-        format!("run etcd --time 5m --rate 20/s {FLAGS}"),
-    );
-    let mut command = members.shell.command(&Vec::from_iter(line.split(' ')));
-    command.stdout(Stdio::null()).stderr(Stdio::null());
-    let mut first = in_project(&mut command).spawn().expect("schism starts");
-    assert!(eventually(Duration::from_secs(120), || members
-        .latest("meta.json")
-        != before));
+    let mut first = members.begins(FLAGS);
     let second = members.runs(FLAGS);
     first.kill().expect("schism can be killed");
     first.wait().expect("schism exits");

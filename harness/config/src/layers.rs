@@ -523,7 +523,7 @@ const WAYS: [&str; 6] = ["lab", "nodes", "docker", "podman", "compose", "pods"];
 /// The keys in [`WAYS`] that use a container engine. Setting any other key of `WAYS` removes `engine_host`.
 const WITH_ENGINE: [&str; 3] = ["docker", "podman", "compose"];
 
-/// The keys in [`WAYS`] that go together if they are set together. After that, either can be changed alone.
+/// The keys in [`WAYS`] that go together. A lab joins a Compose file of this machine, and after that either can be changed alone.
 const COMPOSED: [&str; 2] = ["lab", "compose"];
 
 /// Maps that are replaced as a whole.
@@ -557,8 +557,13 @@ pub(super) fn merge(
                 let name = key.as_str().unwrap_or_default().to_owned();
                 match (path, name.as_str()) {
                     ("cluster", key) if WAYS.contains(&key) => {
-                        let is_set = |key: &&str| tree.get(*key).is_some_and(|it| !it.is_null());
-                        let is_pair = COMPOSED.contains(&key) && COMPOSED.iter().all(is_set);
+                        let is_set = |key: &str| match tree.get(key) {
+                            Some(Value::Sequence(all)) => !all.is_empty(),
+                            other => other.is_some_and(|it| !it.is_null()),
+                        };
+                        let is_pair = COMPOSED.contains(&key)
+                            && is_set("compose")
+                            && (is_set("lab") || key == "lab" && !is_set("engine_host"));
                         let others = WAYS.iter().filter(|other| **other != key && !is_pair);
                         for other in others.filter(|other| !said.contains(**other)) {
                             let had = tree.remove(*other).is_some_and(|it| !it.is_null());

@@ -191,6 +191,9 @@ impl Deployment {
         if let Some(lease) = held.lease() {
             lease.name_run(&dir.id())?;
         }
+        if let Some(containers) = held.containers() {
+            containers.note_in(&dir)?;
+        }
         account::enter_checks(&mut asked, &config, &service, cluster.nodes().len());
         if config.schedule.crashes().is_some() {
             account::close_states(&mut asked, &config, cluster.nodes().len());

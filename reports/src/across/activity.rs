@@ -3,7 +3,7 @@
 use chrono::{DateTime, Utc};
 
 use crate::{
-    across::{Campaign, Ending, Entry, Files, Hunted, Outcome, Overview, Unfinished},
+    across::{Campaign, Ending, Entry, Files, Fingerprint, Hunted, Outcome, Overview, Unfinished},
     command::schism,
     escape::{VALUE, inert},
     hunt::{self, Standing, clock},
@@ -34,6 +34,8 @@ impl Sort {
 pub(super) struct Activity {
     pub(super) sort: Sort,
     pub(super) outcome: Outcome,
+    /// Whether it has failed only for bugs that have gone since.
+    pub(super) is_mended: bool,
     /// What was tested.
     pub(super) what: String,
     pub(super) id: String,
@@ -55,6 +57,7 @@ impl Activity {
         Self {
             sort,
             outcome,
+            is_mended: false,
             what: String::new(),
             id: inert(id, VALUE),
             started,
@@ -66,7 +69,8 @@ impl Activity {
         }
     }
 
-    pub(super) fn of_run(run: &Entry, files: Files<'_>) -> Self {
+    pub(super) fn of_run(overview: &Overview, run: &Entry, files: Files<'_>) -> Self {
+        let new = run.findings.iter().filter(|it| !it.is_known);
         let titles = run.findings.iter().map(|it| &it.title);
         let all = Vec::from_iter(titles.chain(&run.reasons).map(String::as_str));
         let (sort, of) = match run.is_try {
@@ -75,6 +79,7 @@ impl Activity {
         };
         let is_there = files.find(&run.path(), "verdict.json").is_some();
         Self {
+            is_mended: are_gone(overview, new.map(|it| &it.fingerprint)),
             what: format!("{of}{}", run.case_and_faults()),
             ending: ending(nanos(run.duration), run.exit),
             words: match all.len() {
@@ -141,7 +146,9 @@ impl Activity {
         let shard = hunt.shard.iter().map(|it| format!(", {it}"));
         let clusters = count(hunt.clusters.len() as u64, "cluster", "clusters");
         let merged = files.find(&folder, hunt::MERGED_PAGE);
+        let new = hunt.bugs.iter().filter(|it| it.standing == Standing::New);
         Self {
+            is_mended: are_gone(all, new.map(|it| hunted.id_of(&it.id))),
             what: inert(
                 &format!("hunt in {}{}", hunt.system, String::from_iter(shard)),
                 VALUE,
@@ -167,6 +174,12 @@ impl Activity {
             ..Self::new(Sort::Suite, outcome, &campaign.id, campaign.started)
         })
     }
+}
+
+/// Returns whether there are such bugs, and all have been shown to be gone.
+fn are_gone<'a>(all: &Overview, ids: impl Iterator<Item = &'a Fingerprint>) -> bool {
+    let each = ids.map(|id| all.bug(id).is_some_and(|it| it.gone.is_some()));
+    each.min().unwrap_or(false)
 }
 
 fn ending(took: String, exit: Option<u8>) -> Vec<String> {

@@ -103,7 +103,7 @@ impl<'a> Night<'a> {
         let campaigns = campaigns.filter(|it| is_recent(Some(it.started)));
         let mut activities = Vec::from_iter(
             (hunts.rev().map(|it| Activity::of_hunt(all, it, files)))
-                .chain(runs.rev().map(|it| Activity::of_run(it, files)))
+                .chain(runs.rev().map(|it| Activity::of_run(all, it, files)))
                 .chain(unfinished.map(|it| Activity::of_unfinished(it, files)))
                 .chain(campaigns.filter_map(Activity::of_rest)),
         );
@@ -134,13 +134,13 @@ impl<'a> Night<'a> {
         }
     }
 
-    /// Returns the worst outcome of its hunts and runs, if it has any. Failures do not count once all their bugs are gone.
+    /// Returns the worst outcome of its hunts and runs, if it has any. One whose bugs are all gone counts as a pass.
     pub fn outcome(&self) -> Option<Outcome> {
-        let has = |status| self.bugs.iter().any(|it| it.0 == status);
-        let failing = [Status::New, Status::Expired, Status::TooOften];
-        let is_mended = has(Status::Gone) && !failing.into_iter().any(has);
-        let mut outcomes = self.activities.iter().map(|it| it.outcome);
-        outcomes.find(|it| !is_mended || *it != Outcome::Fail)
+        let today = |it: &Activity| match it.is_mended {
+            true => Outcome::Pass,
+            false => it.outcome,
+        };
+        self.activities.iter().map(today).min()
     }
 
     /// Returns the class that colours its headline.

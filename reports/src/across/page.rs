@@ -42,8 +42,10 @@ pub fn index_page(all: &Overview, files: Files<'_>) -> String {
     let runs = runs.filter(|run| all.hunt_of(run).is_none_or(|it| !it.is_running));
     let killed = all.unfinished.iter().filter(|it| !it.running);
     let mut runs = Vec::from_iter(
-        (runs.take(MAX_RUNS).map(|it| Activity::of_run(it, files)))
-            .chain(killed.map(|it| Activity::of_unfinished(it, files))),
+        (runs
+            .take(MAX_RUNS)
+            .map(|it| Activity::of_run(all, it, files)))
+        .chain(killed.map(|it| Activity::of_unfinished(it, files))),
     );
     runs.sort_by(|a, b| (b.started, &b.id).cmp(&(a.started, &a.id)));
     let hunts = all.hunts.iter().rev();

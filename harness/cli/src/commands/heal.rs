@@ -7,7 +7,10 @@ use args::HealArgs;
 use exit::{Exit, Failure};
 use lab::Lab;
 use nemesis::{HealReport, UndoLog, heal_ledger};
-use nodes::cluster::{access::Access, deployed::Deployed, lease::Lease, namespaces};
+use nodes::{
+    cluster::{access::Access, deployed::Deployed, lease::Lease, namespaces},
+    containers::LeftProject,
+};
 use output::terminal::Terminal;
 use run::provision::PLACE;
 use runner::store::{RunDir, RunState};
@@ -90,7 +93,8 @@ pub(super) fn is_needed(run: &RunDir) -> bool {
     let path = run.path().join(UNDO_LOG);
     let owes = path.exists() && !UndoLog::open(&path).is_ok_and(|it| it.outstanding().is_empty());
     let is_gone = || access(run).is_ok_and(|it| it.is_some_and(|it| gone(&it).is_some()));
-    namespaces::is_left(run.path()) || Deployed::is_left(run.path()) || owes && !is_gone()
+    let left = [namespaces::is_left, Deployed::is_left, LeftProject::is_left];
+    left.iter().any(|it| it(run.path())) || owes && !is_gone()
 }
 
 /// Takes the lease of a run's hosts, if healing the run may change them. For a lab, this thread enters its network.
@@ -139,11 +143,20 @@ fn heal_run(run: &RunDir, terminal: &Terminal) -> Result<Option<Exit>, Failure> 
             Err(_) => namespaces::settle(run.path()),
         }
     }
-    let Some(what) = namespaces::clear(run.path())? else {
-        return Ok(healed);
+    let mut removed = |what: Option<String>| {
+        if let Some(what) = what {
+            terminal.print(&format!("{}: removed {what}\n", run.id()));
+            healed = healed.or(Some(Exit::Pass));
+        }
     };
-    terminal.print(&format!("{}: removed {what}\n", run.id()));
-    Ok(healed.or(Some(Exit::Pass)))
+    // The servers may keep the run's data in folders of the user, which outlast the project.
+    let cleared = namespaces::clear(run.path()).map(&mut removed);
+    if LeftProject::is_left(run.path()) {
+        removed(LeftProject::remove(run.path())?.map(|it| format!("its Compose project {it}")));
+        // No server is left to ask.
+        namespaces::settle(run.path());
+    }
+    cleared.map(|()| healed)
 }
 
 /// Undoes the faults that a run left behind. Returns `None` if there are none.

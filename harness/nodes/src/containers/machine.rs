@@ -29,7 +29,12 @@ pub(super) enum Machine {
 impl Machine {
     /// Returns the machine that a configuration names. If the machine is remote, logs in to it.
     pub(super) fn of(cluster: &ClusterConfig) -> Result<Self, Failure> {
-        let Some(host) = EngineHost::of(cluster) else {
+        Self::at(EngineHost::of(cluster))
+    }
+
+    /// Logs in to this host, or else returns this machine.
+    pub(super) fn at(host: Option<EngineHost>) -> Result<Self, Failure> {
+        let Some(host) = host else {
             return Ok(Self::Here);
         };
         let name = host.at.host.as_str();

@@ -15,10 +15,12 @@ mod own_project;
 pub mod pods;
 mod programs;
 mod project;
+mod started;
 mod system;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
     sync::Arc,
 };
 
@@ -27,8 +29,8 @@ use config::{ClusterConfig, Config, NodeSource, roles, roles::Place};
 use control::{Command, Container, Engine, Node};
 use exit::Failure;
 use output::ui::Ui;
+use runner::store::RunDir;
 
-pub use self::compose_files::completed as compose_files;
 use self::{
     claims::Claim,
     compose_files::ComposeFiles,
@@ -38,6 +40,7 @@ use self::{
     pods::Pods,
     system::Engines,
 };
+pub use self::{compose_files::completed as compose_files, started::LeftProject};
 use crate::cluster::runtime::Runtime;
 
 /// The containers of a run.
@@ -59,8 +62,15 @@ pub struct Nodes {
 
 /// Dropping this removes the containers that were started for the run, and then lets other runs have the nodes.
 pub struct Started {
-    _project: Option<project::Started>,
+    project: Option<started::StartedProject>,
     _claim: Claim,
+}
+
+impl Started {
+    /// Records in the folder of the run what `schism heal` must remove if the run is killed.
+    pub fn note_in(&self, dir: &RunDir) -> Result<(), Failure> {
+        self.project.iter().try_for_each(|it| it.note_in(dir))
+    }
 }
 
 impl Nodes {
@@ -205,6 +215,11 @@ pub fn host_names(cluster: &ClusterConfig) -> Result<Vec<String>, Failure> {
     Ok([own, vec!["localhost".to_owned()]].concat())
 }
 
+/// Returns the port inside a container that these Compose files publish as this port, if they do.
+pub fn port_behind(named: &[PathBuf], published: u16) -> Result<Option<u16>, Failure> {
+    lab::port_behind(&ComposeFiles::find(&Machine::Here, named)?, published)
+}
+
 /// Finds the containers that a configuration names. `usual` is the port at which the system usually serves clients, and `file` is its
 /// adapter if that has roles.
 pub fn find(
@@ -278,7 +293,7 @@ pub fn find(
         clients: Vec::new(),
         held: Started {
             _claim: Claim::on_engine(&machine, &claimed, cluster.lease.0)?,
-            _project: started,
+            project: started,
         },
         pods: None,
     };

@@ -13,9 +13,17 @@ use sha2::{Digest as _, Sha256};
 
 use super::{compose::Compose, compose_files::ComposeFiles};
 
-/// The time within which all containers must start or stop, and that for building images.
+/// The time within which all containers must start, and that for building images.
 const COMPOSE_TIMEOUT: Duration = Duration::from_secs(180);
 const BUILDING: Duration = Duration::from_secs(1800);
+
+const PREFIX: &str = "schism-";
+
+/// Returns whether schism may have given a project this name.
+pub(super) fn is_own(name: &str) -> bool {
+    name.strip_prefix(PREFIX)
+        .is_some_and(|it| it.len() == 12 && it.bytes().all(|it| it.is_ascii_hexdigit()))
+}
 
 /// Returns the name of the project for these files. It is the same in each run, so that a run finds what a killed one has left.
 pub(super) fn name(files: &ComposeFiles) -> String {
@@ -26,7 +34,7 @@ pub(super) fn name(files: &ComposeFiles) -> String {
 pub(super) fn short_name(text: &str) -> String {
     let sum = Sha256::digest(text);
     format!(
-        "schism-{}",
+        "{PREFIX}{}",
         String::from_iter(sum[..6].iter().map(|it| format!("{it:02x}")))
     )
 }
@@ -171,11 +179,6 @@ impl OwnProject {
 
     pub(super) fn up(&self) -> Result<(), Failure> {
         self.run(&["up", "-d", "--no-build"], COMPOSE_TIMEOUT)
-    }
-
-    /// Removes the containers, the networks and the volumes. Compose keeps external ones.
-    pub(super) fn down(&self) -> Result<(), Failure> {
-        self.run(&["down", "--volumes", "--remove-orphans"], COMPOSE_TIMEOUT)
     }
 }
 

@@ -13,7 +13,6 @@ use exit::Failure;
 use output::ui::Ui;
 
 use super::{
-    claims::Claim,
     compose::Compose,
     compose_files::ComposeFiles,
     engine,
@@ -21,26 +20,14 @@ use super::{
     machine::Machine,
     members::Choice,
     own_project::{self, OwnProject},
+    started::StartedProject,
 };
 
 /// The time that a container which may be a set-up container gets to end, after schism has started it.
 const SETTING_UP: Duration = Duration::from_secs(10);
 
-const PROJECT: &str = "com.docker.compose.project";
-
-/// A guard for the project that schism started for a run. Dropping the guard removes the project.
-pub(super) struct Started {
-    project: OwnProject,
-    _claim: Claim,
-}
-
-impl Drop for Started {
-    fn drop(&mut self) {
-        control::interrupt::forbid();
-        // If the project cannot be removed now, the next run with these files does it.
-        let _ = self.project.down();
-    }
-}
+/// The label in which Compose names the project of a container, a network or a volume.
+pub(super) const PROJECT: &str = "com.docker.compose.project";
 
 /// Chooses the members of the system among `all` containers of a Compose file, and says which they are. Containers that schism has
 /// just started get some time to end, and `all` is kept up to date. `usual` is the system's usual client port.
@@ -199,32 +186,26 @@ pub(super) fn start(
     files: &ComposeFiles,
     config: &Config,
     ui: &Ui,
-) -> Result<(Vec<Found>, Started), Failure> {
+) -> Result<(Vec<Found>, StartedProject), Failure> {
     files.remarks().for_each(|it| ui.note(&it));
     let project = plan((machine, engine), files, config)?;
     let what = format!("the containers of {files}");
-    let claim = Claim::on_engine(machine, &[(&project.name, &what)], config.cluster.lease.0)?;
+    let (started, was_left) =
+        StartedProject::claim((machine, engine), (&project.name, &what), config)?;
+    if was_left {
+        ui.note("removed the containers and volumes that a killed run has left");
+    }
     for service in project.file.built().into_values() {
         ui.note(&format!("building the image of {service}"));
         project.build(service)?;
-    }
-    let label = format!("label={PROJECT}={}", project.name);
-    let volumes = engine::lines(machine, engine, &["volume", "ls", "-q", "--filter", &label])?;
-    let containers = || listed(machine, engine, &["--filter", &label]);
-    if !volumes.is_empty() || !containers()?.is_empty() {
-        ui.note("removing the containers and volumes that a killed run has left");
-        project.down()?;
     }
     ui.note(&format!(
         "starting {what} for this run, as the project {}",
         project.name
     ));
-    let started = Started {
-        project,
-        _claim: claim,
-    };
-    started.project.up()?;
-    Ok((containers()?, started))
+    project.up()?;
+    let label = format!("label={PROJECT}={}", project.name);
+    Ok((listed(machine, engine, &["--filter", &label])?, started))
 }
 
 /// Returns all containers that pass these options of `ps`, whether or not they run.

@@ -69,7 +69,7 @@ pub struct Provisioned {
 #[derive(Default)]
 pub(crate) struct Resources {
     _lab: Option<NodeResources>,
-    _containers: Option<containers::Started>,
+    containers: Option<containers::Started>,
     _place: Option<tempfile::TempDir>,
 }
 
@@ -77,6 +77,11 @@ impl Resources {
     /// Returns the lease of the nodes, if they exist without the run.
     pub(crate) fn lease(&self) -> Option<&Lease> {
         self._lab.as_ref()?.lease.as_ref()
+    }
+
+    /// Returns what keeps the containers, if an engine runs the nodes.
+    pub(crate) fn containers(&self) -> Option<&containers::Started> {
+        self.containers.as_ref()
     }
 }
 

@@ -73,7 +73,7 @@ pub(super) fn contained(
         found.runtime(),
         own,
     )?;
-    provisioned.held._containers = Some(found.held);
+    provisioned.held.containers = Some(found.held);
     Ok(provisioned)
 }
 

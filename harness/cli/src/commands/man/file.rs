@@ -8,7 +8,7 @@ use files::Keys;
 /// What the file is, and how it is read.
 const DESCRIPTION: &str = "The YAML file that schism run and schism hunt take as an argument, or find as ./schism.yaml. Later sources \
     override earlier ones, value by value: the built-in defaults, the file, variables (SCHISM_RUN__TIME=5m sets run.time), flags. \
-    The nodes come from one source, so --lab alone replaces a file's cluster.compose; repeat --compose to run its images. An \
+    The nodes come from one source, so --node replaces a file's cluster.lab; only a lab and a Compose file go together. An \
     unknown key is an error, and the message gives its location. Durations and rates have units: 90s, 1000/s. The command schism config \
     show --origin prints the resolved values and where each one comes from.";
 

@@ -76,12 +76,14 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     // The created program uses SQLite, which has no server. So the port is commented out, unless schism is to start a server.
     let served = program.is_none() || args.launch.is_some() || !args.compose.is_empty();
     let unless_served = if served { "" } else { "# " };
+    let given = at.address.port;
     let port = match args.compose.is_empty() {
-        true => at.address.port.to_string(),
-        false => format!(
-            "{}    # the port inside the containers, not the one that they publish",
-            at.address.port
-        ),
+        true => given.to_string(),
+        false => match nodes::containers::port_behind(&args.compose, given) {
+            Ok(inside) => format!("{}    # inside the containers", inside.unwrap_or(given)),
+            // The folder may be written where Compose or the file's variables are missing.
+            Err(_) => format!("{given}    # change it to the port inside the containers"),
+        },
     };
     let launch = match &args.launch {
         Some(command) => format!(

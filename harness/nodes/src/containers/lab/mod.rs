@@ -289,6 +289,13 @@ pub(super) fn places(files: &ComposeFiles) -> Result<Vec<Place>, Failure> {
         .collect())
 }
 
+/// Returns the port of a container to which a file leads this port of the machine.
+pub(super) fn port_behind(files: &ComposeFiles, published: u16) -> Result<Option<u16>, Failure> {
+    let (all, _) = services(&resolved(files)?, files);
+    let mut ports = all.iter().flat_map(|it| it.ports("ports"));
+    Ok(ports.find(|it| it.1 == Some(published)).map(|it| it.0))
+}
+
 /// Returns the host names of all containers of a file.
 pub(super) fn host_names(files: &ComposeFiles) -> Result<Vec<String>, Failure> {
     let (all, _) = services(&resolved(files)?, files);

@@ -1,8 +1,6 @@
 //! Tells what each container of a Compose file is to the system, and at which port a member serves. Nothing runs yet, so names and
 //! settings are all there is to go by. The user's word comes first.
 
-use std::collections::BTreeSet;
-
 use regex::Regex;
 use registry::CONTAINERS;
 
@@ -291,16 +289,14 @@ fn choose(all: &[Found], usual: u16, size: Option<usize>) -> Result<Choice, Stri
     let chosen = Choice::among(all, usual)
         .ok()
         .filter(|it| !it.members.is_empty());
-    let images = BTreeSet::from_iter(all.iter().map(Found::image));
-    let groups = images.into_iter().map(|image| {
-        Vec::from_iter(
-            all.iter()
-                .filter(|it| it.image() == image && !members::sets_up(it, all, usual))
-                .cloned(),
-        )
-    });
+    let mut groups = Vec::<Vec<Found>>::new();
+    for one in all.iter().filter(|it| !members::sets_up(it, all, usual)) {
+        match groups.iter_mut().find(|it| same_image(&it[0], one)) {
+            Some(group) => group.push(one.clone()),
+            None => groups.push(vec![one.clone()]),
+        }
+    }
     let rank = |group: &Vec<Found>| (Some(group.len()) == size, group.len());
-    let mut groups = Vec::from_iter(groups.filter(|it| !it.is_empty()));
     groups.sort_by_key(rank);
     match (chosen, groups.pop(), groups.pop()) {
         (Some(choice), ..) => Ok(choice),

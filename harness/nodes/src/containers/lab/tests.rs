@@ -145,6 +145,12 @@ fn each_service_gets_its_role() {
         (
             "kv",
             8080,
+            "east: { build: ., command: [a] }, west: { build: ., command: [b] }, north: { build: ., command: [c] }, site: { build: site }",
+            "members: n1 is east:8080, n2 is north:8080, n3 is west:8080; running beside them: site",
+        ),
+        (
+            "kv",
+            8080,
             "primary: { build: ., ports: ['18080:8080'] }, replica1: { build: . }, replica2: { build: . }, site: { build: site }",
             "members: n1 is primary:8080, n2 is replica1:8080, n3 is replica2:8080; running beside them: site",
         ),

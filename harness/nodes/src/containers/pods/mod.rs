@@ -167,7 +167,7 @@ pub fn find(
         ports,
         clients: Vec::new(),
         held: Started {
-            _project: None,
+            project: None,
             _claim: claim,
         },
         guess: None,
