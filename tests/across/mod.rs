@@ -190,15 +190,18 @@ fn history(read: &str) -> String {
 fn a_lab_joins_a_compose_file_of_this_machine_and_replaces_other_nodes() {
     let shell = Shell::new();
     shell.write("c.yaml", "");
-    for (cluster, flags, has_file) in [
-        ("{ compose: c.yaml }", "", true),
-        ("{ compose: c.yaml }", " --set cluster.compose=null", false),
-        ("{ compose: c.yaml, engine_host: far }", "", false),
-        ("{ compose: [], nodes: [a, b, c] }", "", false),
+    for (cluster, file, has_file) in [
+        ("{ compose: c.yaml }", None, true),
+        ("{ compose: c.yaml }", Some("null"), false),
+        ("{ compose: c.yaml, engine_host: far }", None, false),
+        ("{ nodes: [a, b, c] }", None, false),
     ] {
         shell.write("s.yaml", &format!("target: etcd\ncluster: {cluster}\n"));
-        let line = format!("config show s.yaml --lab 3{flags}");
-        let shown = shell.schism(&Vec::from_iter(line.split(' '))).code(0).out;
+        let mut show = shell.command(&["config", "show", "s.yaml"]);
+        show.env("SCHISM_CLUSTER__LAB", "3");
+        show.envs(file.map(|it| ("SCHISM_CLUSTER__COMPOSE", it)));
+        let shown = crate::support::ended(show.output().expect("it starts"));
+        let shown = shown.code(0).out;
         let shown: serde_json::Value = serde_yaml::from_str(&shown).expect("YAML");
         let cluster = &shown["cluster"];
         assert_eq!(cluster["lab"], 3, "{cluster}");

@@ -83,9 +83,11 @@ fn heals_by_itself(lab: &Lab<'_>, before: &str, what: &str) {
         now = state(lab);
         without_folder(&now) == before
     });
+    let processes = |node| lab.ssh(node, &["ps", "-eo", "pid,ppid,stat,etime,args"]);
     assert!(
         healed,
-        "{what} left something behind.\nbefore:\n{before}\nnow:\n{now}"
+        "{what} left something behind.\nbefore:\n{before}\nnow:\n{now}\n{}",
+        ["n1", "n2", "n3"].map(processes).concat()
     );
     println!(
         "{what}: healed {:?} after schism was killed",
@@ -130,10 +132,10 @@ fn kill_again_and_again(seed: u64, kills: u64) -> usize {
         if i % 2 == 0 {
             heals_by_itself(&lab, &before, &format!("kill {i}"));
         }
-        shell.schism(&["heal"]);
+        let healed = shell.schism(&["heal"]);
         // Wait again after `heal`, because an action that was running on a node, such as a rolling restart, may still have to
         // finish.
-        heals_by_itself(&lab, &before, &format!("kill {i} and heal"));
+        heals_by_itself(&lab, &before, &format!("kill {i} and {healed:?}"));
     }
     injected
 }

@@ -65,11 +65,11 @@ impl StoryInterpreter<'_> {
     }
 
     /// Returns the time of a failover that `began` then, now that a write to one of `nodes` has succeeded. A write that succeeds at once
-    /// has gone to the old leader or to another shard, so this waits up to `within` for the system to name a successor.
+    /// has gone to the old leader, and with several leaders any write may have gone to another shard. Then this waits up to `within` for the system to name a successor.
     pub fn time_of_failover(&self, nodes: &[usize], began: Instant, within: Duration) -> Duration {
         let written = began.elapsed();
         let is_new_leader = |at: &usize| nodes.contains(at) && !self.claims.contains(at);
-        while written < FAILOVER.1
+        while (written < FAILOVER.1 || self.claims.len() > 1)
             && nodes.iter().any(is_new_leader)
             && self.goes_on(began + within)
             && let Some(told) = self.ask()

@@ -146,7 +146,7 @@ fn each_service_gets_its_role() {
             "kv",
             8080,
             "east: { build: ., command: [a] }, west: { build: ., command: [b] }, north: { build: ., command: [c] }, site: { build: site }",
-            "members: n1 is east:8080, n2 is north:8080, n3 is west:8080; running beside them: site",
+            "members: n1 is east:8080, n2 is west:8080, n3 is north:8080; running beside them: site",
         ),
         (
             "kv",
