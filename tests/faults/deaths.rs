@@ -17,8 +17,10 @@ const LEASE: &str = "3s";
 
 /// A script that prints everything on a node that faults can change: packet filter, packet queues, mounts, processes (without
 /// those of the database), schism's files, and frozen cgroups. It leaves out what changes without a fault, such as counters,
-/// pids, and the mount option `uuid`.
+/// pids, and the mount option `uuid`. The listener for a server's syncs belongs to the database while a server runs under its filter.
 const STATE: &str = r#"
+filters() { grep -s Seccomp_filters "/proc/$1/status"; }
+is_filtered() { pid=$(pgrep -xn etcd) && [ "$(filters "$pid")" != "$(filters self)" ]; }
 nft list ruleset | sed 's/counter packets [0-9]* bytes [0-9]*/counter/' |
   grep -v '^table ip6* \(mangle\|raw\|filter\) {$\|^[[:space:]]chain [A-Z]* {$\|policy accept;$\|^[[:space:]]*}$\|^$'
 for save in iptables-save ip6tables-save; do $save 2>/dev/null | grep '^-' | grep -v '^-P'; done
@@ -28,6 +30,7 @@ for p in /proc/[0-9]*; do
   words=$(tr '\0' ' ' <$p/cmdline 2>/dev/null)
   case $words in
     ''|etcd*|'sh -c '*|/bin/sh*|sshd*|*sshd:*|*/sshd\ *) ;;
+    *'node fuse listen ') is_filtered || echo "process $words" ;;
     *) echo "process $words" ;;
   esac
 done
