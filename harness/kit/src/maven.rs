@@ -31,6 +31,20 @@ const TIDY: &str = r#"export JAVA_TOOL_OPTIONS="-XX:-UsePerfData -Djava.io.tmpdi
 const EXEC_JAVA: &str = r#"exec_java() { exec java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError "$@"; }
 "#;
 
+/// Defines the shell function `use_java SYSTEM RELEASES`, such as `use_java HBase '17|21'`. If the default Java is none of these
+/// releases, it puts one that is installed on `PATH`.
+const USE_JAVA: &str = r#"use_java() {
+  default=$(readlink -f "$(command -v java)")
+  for jdk in "${default%/bin/java}" /usr/lib/jvm/*; do
+    if [ -x "$jdk/bin/java" ] && grep -Eqs "^JAVA_VERSION=\"($2)[.\"]" "$jdk/release"; then
+      PATH=$jdk/bin:$PATH
+      return
+    fi
+  done
+  echo "this $1 needs Java $2, which is neither the default nor in /usr/lib/jvm" >&2
+}
+"#;
+
 /// Expands to a script that prints the version of a Java server, for [`Software::version`](crate::Software::version). The arguments
 /// are the name of the system, the directory with the jars of its usual release, and names that are separated by spaces. The
 /// script takes the version from a jar called `NAME-VERSION.jar`, and fails if there is none.
@@ -130,9 +144,10 @@ enum Origin {
 impl JavaServer {
     /// Creates a command from a shell script. In the script, `$jars` is Java's class path with all jars of the server, and `$1` is
     /// the directory that contains the jars. `args` are passed as `$2`, `$3` and so on. The function `exec_java` is
-    /// `exec java` with the options that suit a server under test.
+    /// `exec java` with the options that suit a server under test, and `use_java SYSTEM '17|21'` chooses its release.
     pub fn script(&self, script: &str, args: &[&str]) -> Command {
-        self.command(&format!("{CLASS_PATH}{TIDY}{EXEC_JAVA}{script}"), args)
+        let script = format!("{CLASS_PATH}{TIDY}{EXEC_JAVA}{USE_JAVA}{script}");
+        self.command(&script, args)
     }
 
     /// Returns the words that start a server with a [`script`](Self::script). See [`Release::daemon`].

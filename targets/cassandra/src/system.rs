@@ -52,14 +52,7 @@ for jar in "$1"/*cassandra*.jar "$1"/*/*cassandra*.jar; do
     cassandra-all-5.* | apache-cassandra-5.*) supported='11|17' ;;
   esac
 done
-default=$(readlink -f "$(command -v java)")
-for jdk in ${supported:+"${default%/bin/java}" /usr/lib/jvm/*}; do
-  if [ -x "$jdk/bin/java" ] && grep -Eqs "^JAVA_VERSION=\"($supported)[.\"]" "$jdk/release"; then
-    PATH=$jdk/bin:$PATH supported=
-    break
-  fi
-done
-[ -z "$supported" ] || echo "this Cassandra needs Java $supported, which is neither the default nor in /usr/lib/jvm" >&2
+[ -z "$supported" ] || use_java Cassandra "$supported"
 opened=
 for part in java.base/jdk.internal.misc java.base/jdk.internal.ref java.base/jdk.internal.util java.base/jdk.internal.loader \
   java.base/jdk.internal.math java.base/jdk.internal.module java.base/jdk.internal.util.jar java.base/sun.nio.ch java.base/java.io \

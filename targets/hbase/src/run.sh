@@ -1,10 +1,12 @@
 # Defines how to run the HBase servers of a node. The script supervise.sh of the HDFS target is appended to this file, and starts
-# the servers. Code from harness/kit/src/maven.rs is put before this file, and defines `$jars` and `exec_java`.
+# the servers. Code from harness/kit/src/maven.rs is put before this file, and defines `$jars`, `exec_java` and `use_java`.
 # The arguments are: $1 the directory of the jars, $2 the directory of HBase, $3 the directory of HDFS, and $4 the names of the
 # HBase servers. The remaining arguments are the command that runs the HDFS server.
 home=$2 hdfs=$3 servers=$4
 shift 4
 cd "$home" || exit 1
+# The Hadoop inside HBase calls Subject.getSubject, which fails from Java 23 on.
+use_java HBase '17|21'
 # The log line in which a server says why it ends. The master also logs the aborts of region servers, but not as its own errors.
 farewell='ERROR H(Master|RegionServer): .*ABORTING|Failed construction|Master exiting|Region server exiting'
 
