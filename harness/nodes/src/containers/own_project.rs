@@ -13,7 +13,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::{compose::Compose, compose_files::ComposeFiles};
 
-/// The time within which all containers must start, and that for building images.
+/// The time within which all containers must start or stop, and that for building images.
 const COMPOSE_TIMEOUT: Duration = Duration::from_secs(180);
 const BUILDING: Duration = Duration::from_secs(1800);
 
@@ -179,6 +179,11 @@ impl OwnProject {
 
     pub(super) fn up(&self) -> Result<(), Failure> {
         self.run(&["up", "-d", "--no-build"], COMPOSE_TIMEOUT)
+    }
+
+    /// Runs the `pre_stop` hooks, and removes the containers, the networks and the volumes. Compose keeps external ones.
+    pub(super) fn down(&self) -> Result<(), Failure> {
+        self.run(&["down", "--volumes", "--remove-orphans"], COMPOSE_TIMEOUT)
     }
 }
 

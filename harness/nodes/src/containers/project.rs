@@ -190,8 +190,8 @@ pub(super) fn start(
     files.remarks().for_each(|it| ui.note(&it));
     let project = plan((machine, engine), files, config)?;
     let what = format!("the containers of {files}");
-    let (started, was_left) =
-        StartedProject::claim((machine, engine), (&project.name, &what), config)?;
+    let (started, was_left) = StartedProject::claim((machine, engine), (project, &what), config)?;
+    let project = &started.project;
     if was_left {
         ui.note("removed the containers and volumes that a killed run has left");
     }

@@ -12,7 +12,7 @@ use exit::Failure;
 use runner::store::RunDir;
 use serde::{Deserialize, Serialize};
 
-use super::{claims::Claim, engine, machine::Machine, project::PROJECT};
+use super::{claims::Claim, engine, machine::Machine, own_project::OwnProject, project::PROJECT};
 use crate::cluster::access::EngineHost;
 
 /// The file in which a run names its project for as long as that exists.
@@ -29,8 +29,8 @@ pub struct LeftProject {
 
 /// The project of a live run. Dropping this removes the project.
 pub(super) struct StartedProject {
-    project: LeftProject,
-    on: (Machine, Engine),
+    pub(super) project: OwnProject,
+    host: Option<EngineHost>,
     record: OnceLock<PathBuf>,
     _claim: Claim,
 }
@@ -39,17 +39,15 @@ impl StartedProject {
     /// Claims the name, and removes what a killed run has left under it. Returns also whether there was anything.
     pub(super) fn claim(
         (machine, engine): (&Machine, &Engine),
-        (name, what): (&str, &str),
+        (project, what): (OwnProject, &str),
         config: &Config,
     ) -> Result<(Self, bool), Failure> {
+        let name = project.name.as_str();
         let claim = Claim::on_engine(machine, &[(name, what)], config.cluster.lease.0)?;
         let was_left = remove(machine, engine, name)?;
         let started = Self {
-            project: LeftProject {
-                name: name.to_owned(),
-                host: EngineHost::of(&config.cluster),
-            },
-            on: (machine.clone(), engine.clone()),
+            project,
+            host: EngineHost::of(&config.cluster),
             record: OnceLock::new(),
             _claim: claim,
         };
@@ -57,7 +55,8 @@ impl StartedProject {
     }
 
     pub(super) fn note_in(&self, dir: &RunDir) -> Result<(), Failure> {
-        dir.write_json(FILE, &self.project)?;
+        let (name, host) = (self.project.name.clone(), self.host.clone());
+        dir.write_json(FILE, &LeftProject { name, host })?;
         self.record.get_or_init(|| dir.path().join(FILE));
         Ok(())
     }
@@ -67,7 +66,7 @@ impl Drop for StartedProject {
     fn drop(&mut self) {
         control::interrupt::forbid();
         // If the project cannot be removed now, `heal` or the next run with these files does it.
-        if remove(&self.on.0, &self.on.1, &self.project.name).is_ok()
+        if self.project.down().is_ok()
             && let Some(record) = self.record.get()
         {
             let _ = std::fs::remove_file(record);
@@ -100,7 +99,7 @@ impl LeftProject {
     }
 }
 
-/// Removes the containers, networks and volumes of a project, and returns whether it had any. External ones lack its label.
+/// Removes a killed run's project, whose file is not at hand, and returns whether anything was left. External things lack its label.
 fn remove(machine: &Machine, engine: &Engine, project: &str) -> Result<bool, Failure> {
     let label = format!("label={PROJECT}={project}");
     let steps: [(&[&str], &[&str]); 4] = [
