@@ -389,8 +389,18 @@ fn a_bug_that_goes_within_a_night_is_not_new_and_hides_no_other() {
         findings: Vec::new(),
         ..other.clone()
     };
+    let undecided = Entry {
+        is_undecided: true,
+        ..later(-1, fail(98, "x"))
+    };
+    let interrupted = Entry {
+        interrupted: true,
+        ..later(-1, fail(98, "x"))
+    };
     for (other, outcome, statuses) in [
-        (None, Outcome::Pass, &[Status::Gone][..]),
+        (None, Outcome::Known, &[Status::Gone][..]),
+        (Some(undecided), Outcome::Unknown, &[Status::Gone]),
+        (Some(interrupted), Outcome::Interrupted, &[Status::Gone]),
         (Some(unexplained), Outcome::Fail, &[Status::Gone]),
         (Some(other), Outcome::Fail, &[Status::New, Status::Gone]),
     ] {

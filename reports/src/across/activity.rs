@@ -34,8 +34,8 @@ impl Sort {
 pub(super) struct Activity {
     pub(super) sort: Sort,
     pub(super) outcome: Outcome,
-    /// Whether it has failed only for bugs that have gone since.
-    pub(super) is_mended: bool,
+    /// Its outcome without the bugs that have gone since.
+    pub(super) today: Outcome,
     /// What was tested.
     pub(super) what: String,
     pub(super) id: String,
@@ -57,7 +57,7 @@ impl Activity {
         Self {
             sort,
             outcome,
-            is_mended: false,
+            today: outcome,
             what: String::new(),
             id: inert(id, VALUE),
             started,
@@ -70,7 +70,6 @@ impl Activity {
     }
 
     pub(super) fn of_run(overview: &Overview, run: &Entry, files: Files<'_>) -> Self {
-        let new = run.findings.iter().filter(|it| !it.is_known);
         let titles = run.findings.iter().map(|it| &it.title);
         let all = Vec::from_iter(titles.chain(&run.reasons).map(String::as_str));
         let (sort, of) = match run.is_try {
@@ -79,7 +78,7 @@ impl Activity {
         };
         let is_there = files.find(&run.path(), "verdict.json").is_some();
         Self {
-            is_mended: are_gone(overview, new.map(|it| &it.fingerprint)),
+            today: run.outcome_without(|it| it.is_known || is_gone(overview, &it.fingerprint)),
             what: format!("{of}{}", run.case_and_faults()),
             ending: ending(nanos(run.duration), run.exit),
             words: match all.len() {
@@ -129,8 +128,7 @@ impl Activity {
     pub(super) fn of_hunt(all: &Overview, hunted: &Hunted, files: Files<'_>) -> Self {
         let hunt = hunted.hunt.today(&hunted.aliases, all);
         let is_thin = !hunt.lacks().is_empty() || hunt.count(Standing::Doubtful) > 0;
-        let outcome = match (hunt.exit, Outcome::of_exit(hunt.exit)) {
-            _ if hunt.count(Standing::New) > 0 => Outcome::Fail,
+        let otherwise = match (hunt.exit, Outcome::of_exit(hunt.exit)) {
             (None, _) if hunted.is_running => Outcome::Running,
             (None, _) => Outcome::Killed,
             (_, Some(outcome)) => outcome,
@@ -146,9 +144,11 @@ impl Activity {
         let shard = hunt.shard.iter().map(|it| format!(", {it}"));
         let clusters = count(hunt.clusters.len() as u64, "cluster", "clusters");
         let merged = files.find(&folder, hunt::MERGED_PAGE);
-        let new = hunt.bugs.iter().filter(|it| it.standing == Standing::New);
+        let mut new = hunt.bugs.iter().filter(|it| it.standing == Standing::New);
+        let failed_if = |has_bugs| if has_bugs { Outcome::Fail } else { otherwise };
+        let outcome = failed_if(hunt.count(Standing::New) > 0);
         Self {
-            is_mended: are_gone(all, new.map(|it| hunted.id_of(&it.id))),
+            today: failed_if(new.any(|it| !is_gone(all, hunted.id_of(&it.id)))),
             what: inert(
                 &format!("hunt in {}{}", hunt.system, String::from_iter(shard)),
                 VALUE,
@@ -176,10 +176,8 @@ impl Activity {
     }
 }
 
-/// Returns whether there are such bugs, and all have been shown to be gone.
-fn are_gone<'a>(all: &Overview, ids: impl Iterator<Item = &'a Fingerprint>) -> bool {
-    let each = ids.map(|id| all.bug(id).is_some_and(|it| it.gone.is_some()));
-    each.min().unwrap_or(false)
+fn is_gone(all: &Overview, id: &Fingerprint) -> bool {
+    all.bug(id).is_some_and(|it| it.gone.is_some())
 }
 
 fn ending(took: String, exit: Option<u8>) -> Vec<String> {

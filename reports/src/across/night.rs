@@ -134,13 +134,9 @@ impl<'a> Night<'a> {
         }
     }
 
-    /// Returns the worst outcome of its hunts and runs, if it has any. One whose bugs are all gone counts as a pass.
+    /// Returns the worst outcome of its hunts and runs, if it has any. A bug that has gone since counts as known.
     pub fn outcome(&self) -> Option<Outcome> {
-        let today = |it: &Activity| match it.is_mended {
-            true => Outcome::Pass,
-            false => it.outcome,
-        };
-        self.activities.iter().map(today).min()
+        self.activities.iter().map(|it| it.today).min()
     }
 
     /// Returns the class that colours its headline.
@@ -184,7 +180,7 @@ impl<'a> Night<'a> {
         }
         let mut troubles = BTreeMap::<_, u64>::new();
         for it in &self.activities {
-            *troubles.entry((it.outcome, it.sort)).or_default() += 1;
+            *troubles.entry((it.today, it.sort)).or_default() += 1;
         }
         let troubles = troubles.into_iter().filter_map(|((outcome, sort), n)| {
             let how = match outcome {

@@ -1,6 +1,6 @@
 //! What a run or a hunt amounts to under today's baseline. The exit code of a run and the index both come from this.
 
-use crate::across::{Ending, Entry};
+use crate::across::{Ending, Entry, Seen};
 
 /// The outcome of a run or a hunt. The worst comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -85,10 +85,15 @@ impl Entry {
     /// Returns the outcome of the run, once a [`Baseline`](crate::across::Baseline) has judged its findings. If they are all accepted,
     /// it is what it would be without them.
     pub fn outcome(&self) -> Outcome {
-        let all_known = !self.findings.is_empty() && self.findings.iter().all(|it| it.is_known);
+        self.outcome_without(|it| it.is_known)
+    }
+
+    /// Returns the outcome of the run if the findings that are excused do not fail it.
+    pub(super) fn outcome_without(&self, is_excused: impl Fn(&Seen) -> bool) -> Outcome {
+        let all_excused = !self.findings.is_empty() && self.findings.iter().all(is_excused);
         let own = match self.verdict {
-            Ending::Fail if all_known && self.is_undecided => Outcome::Unknown,
-            Ending::Fail if all_known => Outcome::Known,
+            Ending::Fail if all_excused && self.is_undecided => Outcome::Unknown,
+            Ending::Fail if all_excused => Outcome::Known,
             ending => ending.into(),
         };
         let stopped = self.interrupted.then_some(Outcome::Interrupted);
