@@ -4,7 +4,7 @@
 //! during a partition:
 //!
 //! - if data was lost, the first such write, or else the first such read; otherwise the proof's last read, or else its last write;
-//! - each write that a side without a majority has acknowledged, because the other sides could not know it.
+//! - each write that a side without a majority has got and acknowledged after the injection, because the other sides could not know it.
 //!
 //! A finding proves one violation and only counts the others. So if a run fails, and no proof blames some side that has served, the history is
 //! checked again without the reads of all other sides and times.
@@ -128,7 +128,8 @@ impl<'a> Blame<'a> {
         let accused = (lost.filter(|_| catalogue::is_loss(&finding.code)))
             .or_else(|| all(Use::Read).max_by_key(|it| it.invoked))
             .or_else(|| all(Use::Write).max_by_key(|it| it.invoked));
-        let unshared = during(Use::Write).filter(|_| side.1.role.is_cut_off());
+        let unshared =
+            during(Use::Write).filter(|it| side.1.role.is_cut_off() && it.start >= side.0.from);
         (accused.into_iter().chain(unshared))
             .any(|call| use_of(call) == of && self.has_answered(side, call))
     }

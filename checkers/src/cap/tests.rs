@@ -332,7 +332,7 @@ fn calls_that_still_wait_show_that_a_node_was_asked_but_not_that_it_is_down() {
 }
 
 #[test]
-fn a_loss_belongs_to_the_side_that_wrote_or_showed_the_data_even_during_the_injection() {
+fn a_side_is_blamed_for_a_call_during_the_injection_only_if_its_data_is_lost() {
     let history = history(|_, _, _| Answer);
     let faults = [FaultSpan {
         began: ms(1900),
@@ -340,17 +340,20 @@ fn a_loss_belongs_to_the_side_that_wrote_or_showed_the_data_even_during_the_inje
     }];
     let calls = classified(&history);
     let at = |time| calls.since(ms(time)).next().unwrap().invoked;
-    for (had, expected) in [
-        (1935, [false, true]),
-        (1905, [true, false]),
-        (1835, [false, false]),
+    for (code, had, expected) in [
+        ("lost-write", 1935, [false, true]),
+        ("lost-write", 1905, [true, false]),
+        ("lost-write", 1835, [false, false]),
+        // The other side may still have got the first of these writes.
+        ("stale-read", 1935, [false, false]),
+        ("stale-read", 2035, [false, true]),
     ] {
-        let lost = crate::Finding {
+        let finding = crate::Finding {
             witness: vec![at(had), at(15_015)],
-            ..crate::Finding::new("lost-write")
+            ..crate::Finding::new(code)
         };
         let check = Check {
-            verdict: Verdict::Fail(vec![lost]),
+            verdict: Verdict::Fail(vec![finding]),
             ..check(&history).remove(0)
         };
         let cap = Cap {
@@ -363,7 +366,7 @@ fn a_loss_belongs_to_the_side_that_wrote_or_showed_the_data_even_during_the_inje
         let minority = &cap.card(&calls).unwrap().shapes[0].sides[1];
         let blamed =
             [&minority.reads, &minority.writes].map(|it| it.gave_up == Choice::Consistency);
-        assert_eq!(blamed, expected, "{had}");
+        assert_eq!(blamed, expected, "{code} {had}");
     }
 }
 
