@@ -194,6 +194,7 @@ mod nightly {
     fn etcds_serializable_reads_are_caught_as_stale_and_explained() {
         let _alone = root::alone(&["etcd"]);
         let shell = Shell::new();
+        // A ring or a bridge may leave every member in touch with the leader.
         let args = [
             "run",
             "etcd",
@@ -201,7 +202,7 @@ mod nightly {
             "5",
             "--serializable",
             "--faults",
-            "partition",
+            "partition@leader",
             "--time",
             "15s",
         ];
