@@ -120,7 +120,7 @@ impl Launched {
         String::from_iter(self.plan(node).command.first().cloned())
     }
 
-    /// Returns whether the nodes must have the [`program`](Self::program) before a run, because nothing in the run can bring it.
+    /// Returns whether the nodes must have the [program](Self::program_of) before a run, because nothing in the run can bring it.
     pub fn needs_program(&self) -> bool {
         let brings = |plan: &Plan| !plan.shipment.is_empty() || !plan.setup.is_empty();
         self.release.is_usual() && !self.file.is_library() && !self.plans.values().any(brings)
