@@ -18,7 +18,7 @@ for name in busybox dropbear iptables redis; do
 done
 
 # musl-gcc does not have the kernel headers on its include path.
-ln -sf /usr/include/{linux,asm-generic,mtd,"$(gcc -dumpmachine)"/asm} include
+ln -sf /usr/include/{linux,asm-generic,mtd,"$(dpkg-architecture -qDEB_BUILD_MULTIARCH)"/asm} include
 export CC="musl-gcc -idirafter $work/include" CFLAGS=-O0 MAKEFLAGS=${MAKEFLAGS:--j$(nproc)}
 
 (
