@@ -10,7 +10,7 @@ faults=(
   '{ clock: { how: ahead } }' '{ clock: { how: drift } }' '{ cpu: { threads: 1, nice: 19 } }' '{ memory: { megabytes: 50 } }'
 )
 case $system in
-  etcd) target='{ adapter: etcd, upgrade_to: /usr/bin }' faults+=(move-leader maintenance membership upgrade@n3 fill@n2 kill@n2) ;;
+  etcd) target='{ adapter: etcd, upgrade_to: ./etcd/bin }' faults+=(move-leader maintenance membership upgrade@n3 fill@n2 kill@n2) ;;
   redis) target='{ adapter: redis, topology: cluster, flush: commit }' faults+=('{ disk: { how: slow } }' lose-unsynced) ;;
 esac
 # These faults may crash a server. So they all hit n2, and each is followed by a kill fault on n2. Healing the kill fault starts the
