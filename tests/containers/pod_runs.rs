@@ -174,6 +174,22 @@ mod nightly {
 
     #[test]
     #[ignore = "needs etcd"]
+    fn a_partition_is_verified_although_kubectl_is_slow() {
+        needs(&["etcd"]);
+        let _alone = lock_addresses();
+        let pods = Pods::new().with("shared", "").with("slow", "");
+        let _members = Members::start(pods.shell.path());
+        pods.shell.write("faults.yaml", FAULTS);
+        let script = "schedule.script=[{at: 1s, inject: partition@etcd-0, for: 9s}]";
+        let run = ["run", "faults.yaml", "--time", "15s", "--set", script];
+        pods.schism(&run).code(0);
+        let steps = pods.steps("partition");
+        let verified = steps.iter().any(|(step, ok, _)| step == "verify" && *ok);
+        assert!(verified, "{steps:#?}");
+    }
+
+    #[test]
+    #[ignore = "needs etcd"]
     fn faults_on_pods_are_seen_to_take_effect_and_to_heal() {
         needs(&["etcd"]);
         let _alone = lock_addresses();

@@ -1,12 +1,15 @@
 //! Implements `Remote` for a Kubernetes pod. Most commands for the pod run on this machine, because they call `kubectl`.
 
-use std::{path::Path, sync::Arc};
+use std::{path::Path, sync::Arc, time::Duration};
 
 use control::{
     Command, Container, Error, Local, Node, Output, Processes as _, Remote, RemoteExt as _,
 };
 
 use super::runtime::Pods;
+
+/// The time that a command gets beyond its own limit. It calls `kubectl` several times, and each call waits for the API server.
+const FOR_KUBECTL: Duration = Duration::from_secs(15);
 
 /// A pod as a node.
 pub(super) struct Pod {
@@ -32,7 +35,8 @@ impl Remote for Pod {
             let words = within.into_iter().chain(command.argv.iter().cloned());
             return self.one.exec(&self.pods.kubectl.command(words));
         }
-        self.one.exec(command)
+        let deadline = command.deadline + FOR_KUBECTL;
+        self.one.exec(&command.clone().deadline(deadline))
     }
 
     fn upload(&self, contents: &[u8], to: &str, mode: u32) -> Result<(), Error> {
