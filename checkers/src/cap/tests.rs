@@ -332,7 +332,7 @@ fn calls_that_still_wait_show_that_a_node_was_asked_but_not_that_it_is_down() {
 }
 
 #[test]
-fn a_side_is_blamed_for_a_call_during_the_injection_only_if_its_data_is_lost() {
+fn a_side_is_blamed_for_a_write_during_the_injection_only_if_the_write_is_lost() {
     let history = history(|_, _, _| Answer);
     let faults = [FaultSpan {
         began: ms(1900),

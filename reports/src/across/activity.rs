@@ -144,11 +144,11 @@ impl Activity {
         let shard = hunt.shard.iter().map(|it| format!(", {it}"));
         let clusters = count(hunt.clusters.len() as u64, "cluster", "clusters");
         let merged = files.find(&folder, hunt::MERGED_PAGE);
-        let mut new = hunt.bugs.iter().filter(|it| it.standing == Standing::New);
+        let new = Vec::from_iter(hunt.bugs.iter().filter(|it| it.standing == Standing::New));
         let failed_if = |has_bugs| if has_bugs { Outcome::Fail } else { otherwise };
-        let outcome = failed_if(hunt.count(Standing::New) > 0);
+        let outcome = failed_if(!new.is_empty());
         Self {
-            today: failed_if(new.any(|it| !is_gone(all, hunted.id_of(&it.id)))),
+            today: failed_if(new.iter().any(|it| !is_gone(all, hunted.id_of(&it.id)))),
             what: inert(
                 &format!("hunt in {}{}", hunt.system, String::from_iter(shard)),
                 VALUE,

@@ -9,6 +9,7 @@ use control::{
 use super::runtime::Pods;
 
 /// The time that a command gets beyond its own limit. It calls `kubectl` several times, and each call waits for the API server.
+/// It is not a [`Remote::slack`], which would also lengthen every lease, and the wait of every probe between pods.
 const FOR_KUBECTL: Duration = Duration::from_secs(15);
 
 /// A pod as a node.
