@@ -9,7 +9,7 @@ echo /target >.gitignore && touch Cargo.toml harness/registry/Cargo.toml docs/fi
 cat >.ci/run <<'END'
 #!/bin/sh
 echo "$*" >>target/ran
-if grep -qx "$*" target/stops; then kill "$PPID"; exec sleep 60; fi
+if grep -qx "$*" target/stops; then timeout 60 sh -c 'echo $$ >target/pid; kill "$0"; exec sleep 60' "$PPID"; fi
 ! grep -qx "$*" target/fails
 END
 printf '#!/bin/sh\ncat target/figures; exit 3\n' >target/packages/schism
@@ -31,6 +31,8 @@ fn parts_share_a_build_and_only_those_without_a_pass_on_this_source_run_again() 
     shell.write("target/fails", "jobs");
     shell.write("target/stops", "fuzzing");
     assert_eq!(nightly(&shell, parts), "143 build jobs properties fuzzing");
+    let left = prepare(shell.path(), "ps -o args= $(cat target/pid) || true");
+    assert_eq!(left.out, "", "the stopped job has left a process");
     assert_eq!(nightly(&shell, "--table fuzzing"), "1");
     shell.write("target/stops", "");
     assert_eq!(nightly(&shell, parts), "1 jobs fuzzing");
@@ -41,7 +43,7 @@ fn parts_share_a_build_and_only_those_without_a_pass_on_this_source_run_again() 
     shell.write("Cargo.toml", "");
     assert_eq!(nightly(&shell, parts), "0");
     shell.write("target/fails", "build");
-    assert_eq!(nightly(&shell, "machines 'tests-*'"), "1 build");
+    assert_eq!(nightly(&shell, "'tests-*'"), "1 build");
     assert_eq!(nightly(&shell, "jbos"), "2");
 }
 

@@ -159,6 +159,6 @@ def make_home(home):
 
 
 def sequence(*faults, lasting="12s"):
-    """Returns a configuration with one fault after the other."""
+    """Returns a configuration with one fault after the other. It has few calls, because a member that joins must replay them in 30 s."""
     steps = [step for fault in faults for step in [{"rest": "6s"}, {"inject": fault, "for": lasting}]]
-    return {"schedule": {"sequence": steps}}
+    return {"schedule": {"sequence": steps}, "run": {"rate": "1/s"}}

@@ -134,7 +134,8 @@ def from_peer(address: str, port: int) -> float:
 def test_netem_delays_one_port_and_the_clients_but_not_the_login(schism) -> None:
     delay = {"at": "n2", "delay": "300ms"}
     faults = [{"packets": delay | {"ports": [2380]}}, {"packets": delay | {"clients": "only", "ports": [22, 2379]}}]
-    run = schism(sequence(*faults, lasting="30s"))
+    # The duration includes the injection and its verification, which take up to 40 s here.
+    run = schism(sequence(*faults, lasting="80s"))
     run.works()
 
     def slow() -> set[str]:
@@ -194,7 +195,8 @@ def test_machine_clocks_beside_chrony_timesyncd_and_nothing(schism, prepare):
 def test_after_a_reset_the_disk_is_mounted_again(schism, filesystem):
     boot = on(2, "cat /proc/sys/kernel/random/boot_id")
     config = sequence(POWER, fault("lose-unsynced"), lasting="3s")
-    run = schism(config | {"run": {"filesystem": filesystem}})
+    config["run"]["filesystem"] = filesystem
+    run = schism(config)
     run.works()
     on(2, f"echo kept >{DATA}/earlier; sync {DATA}/earlier {DATA}")
     run.step(0, "verify")
