@@ -79,7 +79,7 @@ def thin_uplink():
 
 
 def test_at_100_ms_and_10_mbit_the_helper_travels_once_and_faults_need_no_login(schism, prepare, thin_uplink, place):
-    prepare(FAR, "tc qdisc del dev eth0 root; rm -f /etc/ssh/sshd_config.d/closed.conf; systemctl reload ssh")
+    prepare(FAR, "tc qdisc del dev eth0 root; rm -f /etc/ssh/sshd_config.d/closed.conf; systemctl restart ssh")
     config = sequence("partition@n2", {"packets": {"at": "n2", "delay": "200ms"}}, lasting="30s")
     arrives = "ls /var/cache/schism | grep -F .schism-"
     run = schism(config)
@@ -91,13 +91,14 @@ def test_at_100_ms_and_10_mbit_the_helper_travels_once_and_faults_need_no_login(
     run = schism(config)
     run.works()
     assert size / 10 < thin_uplink() - sent < 3 * size / 2
-    everywhere("echo 'DenyUsers admin' >/etc/ssh/sshd_config.d/closed.conf; systemctl reload ssh")
+    # Unlike a reload, a restart returns only when sshd listens again. Open sessions stay.
+    everywhere("echo 'DenyUsers admin' >/etc/ssh/sshd_config.d/closed.conf; systemctl restart ssh")
     for number in (0, 1):
         run.step(number, "verify")
         assert "already ended" not in run.step(number, "heal")
         run.step(number, "heal-verify")
     run.interrupt()
-    everywhere("rm /etc/ssh/sshd_config.d/closed.conf; systemctl reload ssh")
+    everywhere("rm /etc/ssh/sshd_config.d/closed.conf; systemctl restart ssh")
 
     sent = thin_uplink()
     run = schism(config)
