@@ -31,8 +31,8 @@ fn parts_share_a_build_and_only_those_without_a_pass_on_this_source_run_again() 
     shell.write("target/fails", "jobs");
     shell.write("target/stops", "fuzzing");
     assert_eq!(nightly(&shell, parts), "143 build jobs properties fuzzing");
-    let left = prepare(shell.path(), "ps -o args= $(cat target/pid) || true");
-    assert_eq!(left.out, "", "the stopped job has left a process");
+    let left = prepare(shell.path(), "ls -d /proc/$(cat target/pid) || echo gone");
+    assert_eq!(left.out, "gone\n", "the stopped job has left a process");
     assert_eq!(nightly(&shell, "--table fuzzing"), "1");
     shell.write("target/stops", "");
     assert_eq!(nightly(&shell, parts), "1 jobs fuzzing");
