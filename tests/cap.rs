@@ -58,9 +58,10 @@ fn etcd_gives_up_the_availability_of_an_isolated_leader_which_is_asked_at_a_stea
     let verdict = shell.record("verdict.json");
     let sides = &verdict["cap"]["shapes"][0]["sides"];
     // The election timeout is 500 ms, and begins with the last heartbeat before the injection.
-    let time = |it: &Value| it["longest"].as_u64().expect("a time");
+    // Both clients of the majority may wait in reads, or both in writes. The other kind is then sent up to half a second later.
+    let failover = |of: &str| sides[0][of]["failover"]["longest"].as_u64();
     assert!(
-        time(&sides[0]["writes"]["failover"]) > 250_000_000,
+        failover("reads").max(failover("writes")) > Some(250_000_000),
         "{sides:#}"
     );
     assert!(sides[1]["writes"]["recovery"].is_object(), "{sides:#}");
