@@ -47,11 +47,14 @@ def test_a_run_beside_the_operators_etcd_touches_nothing(schism, operators_etcd)
 
 def test_a_default_hunt_completes_clusters(schism, home):
     hosts = ["--node", "db1", "--node", "db2", "--node", "db3", "--ssh-user", "admin", "--ssh-key", "key", "--known-hosts", "known_hosts"]
-    # The first cluster overloads the guests, and each takes up to five minutes to start and to end.
+    # A cluster takes up to five minutes to start and to end.
     said = schism({}, "hunt", "etcd", "--budget", "16m", *hosts).ends(0, 1)  # Debian's etcd has known bugs.
     (record,) = home.glob("runs/**/hunt.json")
     hunt = json.loads(record.read_text())
     assert [cluster for cluster in hunt["clusters"] if cluster["verdict"] in ("pass", "fail") and cluster["faults"]], said
+    # Too much load, or timers that are too short, would keep the guests from serving.
+    assert all(cluster["workload"] and "+" not in cluster["workload"] for cluster in hunt["clusters"]), said
+    assert not {bug["code"] for bug in hunt["bugs"]} & {"no-recovery", "no-progress"}, said
     covered = hunt["covered"]
     assert {kind for kind, is_possible in covered["kinds"].items() if not is_possible} == set(covered["refused"])
     assert covered["kinds"]["lose-unsynced"]

@@ -1,9 +1,12 @@
 //! Finds out what runs can do on a cluster. Only the server of a borrowed client is started. This needs a process of its own, like a run, because it
 //! may enter the network of a lab.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::{Duration, Instant},
+};
 
-use control::Node;
+use control::{Command, Node, Remote};
 use exit::Failure;
 use kit::Service;
 use nemesis::{Clients, Faults, Kind, preflight};
@@ -19,6 +22,9 @@ use super::{
     releases,
 };
 
+/// The time to start a program from which a host counts as slow. An idle machine needs 1 or 2 ms, and an emulated one 20 to 40.
+const SLOW_START: Duration = Duration::from_millis(10);
+
 /// What is possible on a cluster.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Survey {
@@ -33,6 +39,8 @@ pub struct Survey {
     /// Whether faults of the network can take single ports and the clients' link.
     #[serde(default)]
     pub has_ports: bool,
+    /// Whether a host's processor is slow or busy.
+    pub has_slow_host: bool,
     /// The reason for each of the other kinds.
     pub refused: BTreeMap<Kind, String>,
     /// What the system can do.
@@ -59,7 +67,7 @@ pub struct Abilities {
     /// Whether its crash states can be tried: each server is a daemon with a data directory.
     pub has_states: bool,
     /// The time in which it says that it recovers, or zero.
-    pub recovers_within: std::time::Duration,
+    pub recovers_within: Duration,
 }
 
 impl Abilities {
@@ -111,6 +119,19 @@ pub fn survey(order: RunRequest, terminal: &Terminal) -> Result<Survey, Failure>
     look(order, terminal).map_err(Signals::explain)
 }
 
+/// Returns the time that a host needs to start a program. Its distance does not count, because an empty command is subtracted.
+fn time_to_start(host: &dyn Remote) -> Result<Duration, control::Error> {
+    const PROGRAMS: u32 = 20;
+    let script = r#"i=0; while [ $i -lt "$1" ]; do env >/dev/null; i=$((i + 1)); done"#;
+    let time = |programs: u32| {
+        let began = Instant::now();
+        host.exec(&Command::script(script, [programs.to_string()]).idempotent())
+            .map(|_| began.elapsed())
+    };
+    let quickest = |programs| time(programs).and_then(|first| Ok(first.min(time(programs)?)));
+    Ok(quickest(PROGRAMS)?.saturating_sub(quickest(0)?) / PROGRAMS)
+}
+
 fn look(mut order: RunRequest, terminal: &Terminal) -> Result<Survey, Failure> {
     let ui = Ui::new(terminal, order.progress, order.loudness, false);
     releases::fetch(&mut order, &ui)?;
@@ -150,6 +171,13 @@ fn look(mut order: RunRequest, terminal: &Terminal) -> Result<Survey, Failure> {
             refused.entry(refusal.fault).or_insert(refusal.why);
         }
     }
+    let mut has_slow_host = false;
+    if config.nodes.hosts > 0 {
+        for time in cluster.on_each(cluster.nodes(), |_, host| time_to_start(host)) {
+            let time = time.map_err(|it| Failure::infrastructure(it.to_string()))?;
+            has_slow_host |= time >= SLOW_START;
+        }
+    }
     let release = |option: &str| {
         let version = config.target.options.get(option)?.as_str()?;
         (!version.is_empty()).then(|| (option.to_owned(), version.to_owned()))
@@ -167,6 +195,7 @@ fn look(mut order: RunRequest, terminal: &Terminal) -> Result<Survey, Failure> {
             .count(),
         faults,
         has_ports: service.system().net().is_none() && !cluster.control_addresses.is_empty(),
+        has_slow_host,
         refused,
         crashed,
         unserved: Account::default(),

@@ -167,7 +167,7 @@ impl<'a> Preparation<'a> {
             record.hunt.seed,
             record.hunt.id,
         ));
-        swarm.limits().iter().for_each(|it| screen.note(it));
+        swarm.limits().for_each(|it| screen.note(&it));
         let mut tally = Tally::new(record, seed, &earlier, known, baseline::today());
         tally.earlier = bugs;
         let state = HuntState {

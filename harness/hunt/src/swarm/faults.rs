@@ -349,7 +349,8 @@ impl Swarm {
         self.focus(draft)
     }
 
-    /// Mostly shortens the timers of the servers, so that elections take less time.
+    /// Mostly shortens the timers of the servers, so that elections take less time. The disks and links of hosts may be too slow for that:
+    /// their servers would hold one election after the other, and seem to be broken.
     fn pace(
         &self,
         Draft {
@@ -359,7 +360,8 @@ impl Swarm {
             ..
         }: &mut Draft<'_>,
     ) -> Result<(), Failure> {
-        let is_free = self.config.nodes.sets_up_servers && self.is_free("target.pace");
+        let nodes = &self.config.nodes;
+        let is_free = nodes.sets_up_servers && !nodes.is_remote && self.is_free("target.pace");
         let Some(timers) = self
             .target
             .timers()

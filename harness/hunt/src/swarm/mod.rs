@@ -255,9 +255,9 @@ impl Swarm {
         })
     }
 
-    /// Returns whether the nodes seem too slow for much load and short timers. In a lab, a hunt runs fewer clusters at once instead.
+    /// Returns whether the nodes seem too slow for much load. In a lab, a hunt runs fewer clusters at once instead.
     fn are_nodes_slow(&self, now: &Situation<'_>) -> bool {
-        now.first_gave_up && !self.config.nodes.has_own_lab()
+        self.survey.has_slow_host || now.first_gave_up && !self.config.nodes.has_own_lab()
     }
 
     /// Returns the size of the largest cluster, if the hunt may choose the size.
@@ -266,8 +266,8 @@ impl Swarm {
         (nodes.own_lab).filter(|_| !nodes.runs_images && roles::wanted(&self.config).is_empty())
     }
 
-    /// Says what the hunt cannot do in containers.
-    pub(super) fn limits(&self) -> Option<String> {
+    /// Says what the hunt cannot do in containers, and what it leaves out on slow hosts.
+    pub(super) fn limits(&self) -> impl Iterator<Item = String> {
         let kinds = Vec::from_iter(self.survey.faults.iter().map(|kind| kind.word()));
         let instead = match &self.config.cluster.compose[..] {
             files @ [_, ..] => format!(
@@ -281,13 +281,18 @@ impl Swarm {
             ),
             [] => "run the image in a lab (docs/guides/places.md)".to_owned(),
         };
-        (self.config.nodes.has_few_faults).then(|| {
+        let in_containers = (self.config.nodes.has_few_faults).then(|| {
             format!(
                 "in containers the faults are only {}: no power loss, clocks, disk faults, trigger points or crash states; and every run uses the \
                  same containers and volumes. For all of these, {instead}",
                 if kinds.is_empty() { "none".to_owned() } else { kinds.join(", ") }
             )
-        })
+        });
+        let is_lighter = self.survey.has_slow_host && self.is_free("run.rate");
+        let on_slow_hosts = is_lighter.then(|| {
+            "a host is slow or busy, so each cluster gets little load; --rate sets more".to_owned()
+        });
+        in_containers.into_iter().chain(on_slow_hosts)
     }
 
     /// Returns what all runs of the hunt begin with: the user's settings, and residents if its labs are its own.

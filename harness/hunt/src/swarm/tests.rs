@@ -174,7 +174,7 @@ fn a_hunt_of_replication_takes_no_single_server() {
 
 #[cfg(feature = "usual")]
 #[test]
-fn hosts_get_little_load_and_their_usual_timers_once_the_first_cluster_has_given_up() {
+fn hosts_keep_their_timers_and_get_little_load_if_they_are_slow_or_the_first_cluster_gave_up() {
     let (none, tour) = (BTreeSet::new(), [tour::ALL.to_owned()]);
     let drawn = |swarm: &Swarm, first_gave_up| {
         let now = Situation {
@@ -192,14 +192,19 @@ fn hosts_get_little_load_and_their_usual_timers_once_the_first_cluster_has_given
         )
     };
     let names = Value::from(vec!["n1", "n2", "n3"]);
-    let hosts = swarm(
+    let mut hosts = swarm(
         "etcd",
         &[("cluster.lab", Value::Null), ("cluster.nodes", names)],
     );
-    let full = (false, "270/s".to_owned(), true);
-    assert_eq!(drawn(&hosts, false), full);
-    assert_eq!(drawn(&hosts, true), (true, "30/s".to_owned(), false));
-    assert_eq!(drawn(&swarm("etcd", &[]), true), full);
+    let full = |is_paced| (false, "270/s".to_owned(), is_paced);
+    let little = (true, "30/s".to_owned(), false);
+    assert_eq!(drawn(&swarm("etcd", &[]), true), full(true));
+    assert_eq!(drawn(&hosts, false), full(false));
+    assert_eq!(drawn(&hosts, true), little);
+    assert_eq!(hosts.limits().count(), 0);
+    hosts.survey.has_slow_host = true;
+    assert_eq!(drawn(&hosts, false), little);
+    assert_eq!(hosts.limits().count(), 1);
 }
 
 #[cfg(feature = "usual")]
