@@ -1,7 +1,5 @@
 //! Tests the CAP card on systems whose answer is known, and the promise of progress.
 
-use serde_json::Value;
-
 use crate::support::{Ended, Shell, root};
 
 /// Runs a system while one partition lasts from second 2 on for so many `seconds`. `config` has further keys.
