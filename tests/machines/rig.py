@@ -124,7 +124,7 @@ class Run:
         return event.get("detail", "")
 
     def ends(self, *codes):
-        assert self.process.wait(1500) in codes, self.output()
+        assert self.process.wait(1800) in codes, self.output()
         return self.output()
 
     def interrupt(self):

@@ -47,8 +47,8 @@ def test_a_run_beside_the_operators_etcd_touches_nothing(schism, operators_etcd)
 
 def test_a_default_hunt_completes_clusters(schism, home):
     hosts = ["--node", "db1", "--node", "db2", "--node", "db3", "--ssh-user", "admin", "--ssh-key", "key", "--known-hosts", "known_hosts"]
-    # A cluster takes up to five minutes to start and to end.
-    said = schism({}, "hunt", "etcd", "--budget", "16m", *hosts).ends(0, 1)  # Debian's etcd has known bugs.
+    # A cluster takes six minutes to start and to end, and each round nearly two.
+    said = schism({}, "hunt", "etcd", "--budget", "18m", *hosts).ends(0, 1)  # Debian's etcd has known bugs.
     (record,) = home.glob("runs/**/hunt.json")
     hunt = json.loads(record.read_text())
     assert [cluster for cluster in hunt["clusters"] if cluster["verdict"] in ("pass", "fail") and cluster["faults"]], said

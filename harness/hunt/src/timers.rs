@@ -1,9 +1,28 @@
 //! The timers with which a hunt confirms a bug. Faults last only seconds, so the clusters that schism sets up notice a failure sooner
 //! than their makers intend, even at normal pace.
 
+use config::Config;
 use exit::Failure;
 
 use crate::repeat::replay::Replay;
+
+/// Returns the paths and values that give a cluster the timers of its makers, and the time to recover with them. Returns `None` if the
+/// user has set one of those timers, because they must fit each other.
+pub(super) fn upstream(config: &Config) -> Option<Vec<(String, String)>> {
+    let timers = registry::find(&config.target.adapter)?.makers_timers()?;
+    let chosen = config.target.options.get("settings");
+    let is_free = |(name, _): &(&str, &str)| chosen.is_none_or(|it| it.get(name).is_none());
+    let settings = (timers.makers.iter())
+        .map(|(name, value)| (format!("target.settings.{name}"), (*value).to_owned()));
+    let settle = (config.run.settle.0.as_secs() < timers.recovers_within).then(|| {
+        (
+            "run.settle".to_owned(),
+            format!("{}s", timers.recovers_within),
+        )
+    });
+    (config.nodes.sets_up_servers && timers.makers.iter().all(is_free))
+        .then(|| settings.chain(settle).collect())
+}
 
 /// A bug's run with longer timers than those with which it was found.
 pub(super) struct SlowTimers {
@@ -15,17 +34,12 @@ pub(super) struct SlowTimers {
 }
 
 impl SlowTimers {
-    /// Returns `None` if the run has no short timers. If the user has set one of them, only the pace changes, because timers must
-    /// fit each other.
+    /// Returns `None` if the run has no short timers. If the user has set one of them, only the pace changes.
     pub(super) fn of(found: &Replay) -> Result<Option<Self>, Failure> {
         let (config, mut replay) = (found.config()?, found.clone());
         let is_alone = config.nodes.own_lab == Some(1) || config.nodes.hosts == 1;
-        let is_ours = config.nodes.sets_up_servers && !is_alone && !found.is_of_crashes();
-        let chosen = config.target.options.get("settings");
-        let is_free = |(name, _): &(&str, &str)| chosen.is_none_or(|it| it.get(name).is_none());
-        let defaults = registry::find(&config.target.adapter).and_then(|it| it.makers_timers());
-        let defaults = defaults.filter(|it| is_ours && it.makers.iter().all(is_free));
-        let before = match (config.pace(), defaults) {
+        let defaults = upstream(&config).filter(|_| !is_alone && !found.is_of_crashes());
+        let before = match (config.pace(), &defaults) {
             (Some(pace), _) => format!("at timeout scale 1/{pace}"),
             (None, Some(_)) => "with short timers".to_owned(),
             (None, None) => return Ok(None),
@@ -33,11 +47,8 @@ impl SlowTimers {
         replay.unset(&["target", "pace"]);
         let mut after = "with unscaled timeouts";
         if let Some(defaults) = defaults {
-            for (name, value) in defaults.makers {
-                replay.set(&format!("target.settings.{name}"), *value)?;
-            }
-            if config.run.settle.0.as_secs() < defaults.recovers_within {
-                replay.set("run.settle", format!("{}s", defaults.recovers_within))?;
+            for (path, value) in defaults {
+                replay.set(&path, value)?;
             }
             after = "with the upstream timers";
         }

@@ -109,17 +109,20 @@ impl Swarm {
         }
         let has_episodes =
             self.has_episodes() && !(self.is_free("faults") && draft.kinds.is_empty());
+        let is_slow = self.are_nodes_slow(now);
         let longest = match has_episodes {
+            // On slow nodes, the start and the audit take as long as the workload.
+            true if is_slow => now.left / 2,
             // Until a cluster has ended, nothing is set aside for its start and its end.
             true if now.overhead.is_zero() => (now.left / 4 * 3).min(now.longest * 5 / 2),
-            // On slow nodes, the audit takes much longer than the end of the cluster that gave up.
-            true if self.are_nodes_slow(now) => now.left / 2,
             true => now.left,
             false => now.longest.min((TIME * 2 / 3).max(now.overhead)),
         };
+        // On slow nodes, one episode may outlast the usual time, and the first gives no verdict.
+        let shortest = if is_slow { TIME * 5 } else { TIME };
         let time = (now.overhead * 2)
             .max(now.episode * EPISODES)
-            .clamp(TIME, TIME * 5)
+            .clamp(shortest, TIME * 5)
             .min(longest);
         self.put(
             &mut draft.layers,

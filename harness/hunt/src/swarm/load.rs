@@ -180,7 +180,6 @@ impl Swarm {
         all[1..].sort_unstable();
         draft.layers.set(WORKLOAD, all.join(AND).into(), HUNT)?;
         let rate = match draft.now.tour.is_empty() && !draft.is_light {
-            _ if self.are_nodes_slow(draft.now) => None,
             true => draft.sampler.weighted("rate", &RATES),
             false => Some(RATES[0].0),
         };

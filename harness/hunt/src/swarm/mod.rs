@@ -30,7 +30,7 @@ pub(super) use self::crashes::Turn;
 use super::{
     sampler::{Sampler, name},
     setup::Setup,
-    tour,
+    timers, tour,
 };
 use crate::repeat::replay::Replay;
 
@@ -415,7 +415,8 @@ impl Swarm {
             }
         }
         let pads = self.target.software().is_some_and(|it| it.pads);
-        if pads && self.config.nodes.sets_up_servers && self.is_free("target.padding") {
+        let is_slow = self.are_nodes_slow(now);
+        if pads && !is_slow && self.config.nodes.sets_up_servers && self.is_free("target.padding") {
             self.put(
                 &mut layers,
                 "target.padding",
@@ -455,12 +456,17 @@ impl Swarm {
         };
         draft.is_light = turn.is_none() && self.is_light(&mut draft);
         let needs_all = turn.is_some() || !now.tour.is_empty() || draft.is_light;
-        self.tiny(&mut draft, needs_all)?;
+        if !is_slow {
+            self.tiny(&mut draft, needs_all)?;
+        }
         let (mut crashes, mut first) = (None, Vec::new());
         match turn {
             Some(turn) => crashes = Some(self.crashes(&mut draft, &turn, number)?),
             None if !draft.is_light && self.sweep(&mut draft)? => {}
             None => first = self.live(&mut draft)?,
+        }
+        if is_slow {
+            self.lighten(&mut draft.layers)?;
         }
         let config = Config::of(&draft.layers)?;
         let mut plan = Plan {
@@ -477,6 +483,15 @@ impl Swarm {
         };
         plan.what = plan.describe(&config, &config.faults.name());
         Ok(plan)
+    }
+
+    /// Gives slow nodes few clients and operations, and the timers of the servers' makers. With the usual ones, nine of ten operations on
+    /// emulated machines time out.
+    fn lighten(&self, layers: &mut Layers) -> Result<(), Failure> {
+        self.put(layers, "run.rate", "10/s")?;
+        self.put(layers, "run.concurrency", "4n")?;
+        let timers = timers::upstream(&layers.config()?).filter(|_| self.is_free("target.pace"));
+        (timers.iter().flatten()).try_for_each(|(path, value)| self.put(layers, path, value))
     }
 
     /// Lets every other single server meet each combination of the clients' options, if the setup has several. Returns whether this one does.

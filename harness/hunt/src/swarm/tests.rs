@@ -189,6 +189,9 @@ fn hosts_keep_their_timers_and_get_little_load_if_they_are_slow_or_the_first_clu
             workloads == 1,
             config.run.rate.to_string(),
             config.pace().is_some(),
+            config.run.concurrency.of(1),
+            (config.target.options.get("settings"))
+                .is_some_and(|it| it["election-timeout"] == "1000"),
         )
     };
     let names = Value::from(vec!["n1", "n2", "n3"]);
@@ -196,8 +199,8 @@ fn hosts_keep_their_timers_and_get_little_load_if_they_are_slow_or_the_first_clu
         "etcd",
         &[("cluster.lab", Value::Null), ("cluster.nodes", names)],
     );
-    let full = |is_paced| (false, "270/s".to_owned(), is_paced);
-    let little = (true, "30/s".to_owned(), false);
+    let full = |is_paced| (false, "270/s".to_owned(), is_paced, 24, false);
+    let little = (true, "10/s".to_owned(), false, 4, true);
     assert_eq!(drawn(&swarm("etcd", &[]), true), full(true));
     assert_eq!(drawn(&hosts, false), full(false));
     assert_eq!(drawn(&hosts, true), little);
@@ -205,6 +208,13 @@ fn hosts_keep_their_timers_and_get_little_load_if_they_are_slow_or_the_first_clu
     hosts.survey.has_slow_host = true;
     assert_eq!(drawn(&hosts, false), little);
     assert_eq!(hosts.limits().count(), 1);
+    let now = Situation {
+        tour: &tour,
+        ..situation(&none, true)
+    };
+    let plan = hosts.draw(&mut Sampler::new(Seed(7), Drawn::new()), &now);
+    let time = plan.unwrap().layers.config().unwrap().run.time;
+    assert_eq!(time.0, Duration::from_secs(150));
 }
 
 #[cfg(feature = "usual")]
